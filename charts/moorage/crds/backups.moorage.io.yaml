@@ -239,3 +239,229 @@ spec:
     storage: true
     subresources:
       status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .spec.source.volumeRef.name
+      name: Volume
+      priority: 0
+      type: string
+    - jsonPath: .spec.source.snapshotRef.name
+      name: Snapshot
+      priority: 0
+      type: string
+    - jsonPath: .status.size
+      name: Size
+      priority: 0
+      type: string
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
+      name: Ready
+      priority: 0
+      type: string
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
+      name: Reason
+      priority: 0
+      type: string
+    - jsonPath: .status.completionTime
+      name: Completed
+      priority: 0
+      type: date
+    - jsonPath: .spec.repository.url
+      name: Repository
+      priority: 1
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      priority: 0
+      type: date
+    deprecated: true
+    deprecationWarning: "moorage.io/v1alpha1 is deprecated; change apiVersion to moorage.io/v1beta1, which has the same fields"
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: "Copies a Volume or Snapshot to a place outside of the cluster, once. Only what that place does not have is copied. Deleting the Backup resource does not delete the copy."
+        properties:
+          spec:
+            description: Desired state.
+            properties:
+              deadline:
+                default: 24h
+                description: "Time after which a Backup that is not complete is given up. What it has copied is used by the next one. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
+                maxLength: 32
+                type: string
+                x-kubernetes-validations:
+                - message: "must be a duration from 1m to 720h, such as 24h"
+                  rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('720h')"
+              repository:
+                description: Where to copy it. Cannot be changed.
+                properties:
+                  credentialsSecretRef:
+                    description: Secret with the entries accessKeyId and secretAccessKey of the object store; for gs:// those of an HMAC key. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory.
+                    properties:
+                      name:
+                        description: Name of the resource. It is in the same namespace.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  endpoint:
+                    description: "URL of the object store. If omitted, Amazon S3 is used for s3://, and Google Cloud Storage for gs://."
+                    maxLength: 512
+                    minLength: 1
+                    pattern: "^https?://[!-~]+$"
+                    type: string
+                  keySecretRef:
+                    description: "Secret with the entry key: the password that encrypts the backups, a long random text. Keep a copy outside of the cluster: without it, the backups cannot be decrypted."
+                    properties:
+                      name:
+                        description: Name of the resource. It is in the same namespace.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  region:
+                    description: Region of the bucket. Required by some object stores.
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                  url:
+                    description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
+                    maxLength: 1024
+                    minLength: 1
+                    pattern: "^((s3|gs)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                    type: string
+                required:
+                - keySecretRef
+                - url
+                type: object
+                x-kubernetes-validations:
+                - message: "cannot be changed: make a new Backup"
+                  rule: self == oldSelf
+              source:
+                description: What to copy. Cannot be changed. Must have exactly one of volumeRef and snapshotRef.
+                properties:
+                  snapshotRef:
+                    description: Snapshot to copy.
+                    properties:
+                      name:
+                        description: Name of the resource. It is in the same namespace.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  volumeRef:
+                    description: "Volume to copy, as it is when the backup starts."
+                    properties:
+                      name:
+                        description: Name of the resource. It is in the same namespace.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                        type: string
+                    required:
+                    - name
+                    type: object
+                type: object
+                x-kubernetes-validations:
+                - message: must have exactly one of volumeRef and snapshotRef
+                  rule: has(self.volumeRef) != has(self.snapshotRef)
+                - message: "cannot be changed: make a new Backup"
+                  rule: self == oldSelf
+            required:
+            - repository
+            - source
+            type: object
+          status:
+            description: "Observed state, written by the operator."
+            properties:
+              backupId:
+                description: "Id of the backup in the repository, where restic calls it a snapshot. Absent until it is complete."
+                type: string
+              completionTime:
+                description: When the backup was complete.
+                format: date-time
+                type: string
+              conditions:
+                description: "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec)."
+                items:
+                  properties:
+                    lastTransitionTime:
+                      description: When the status of the condition last changed.
+                      format: date-time
+                      type: string
+                    message:
+                      description: "Why the condition has its status: a sentence, for people."
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      description: metadata.generation of the spec to which the condition refers.
+                      type: integer
+                    reason:
+                      description: "Why the condition has its status: one word, for programs."
+                      pattern: "^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$"
+                      type: string
+                    status:
+                      description: "True, False or Unknown."
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: "Ready, Progressing or Degraded."
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              copiedBytes:
+                description: "Bytes that were read so far, because they are in files that have changed."
+                format: int64
+                type: integer
+              entries:
+                description: "Number of files, objects, keys and directories."
+                type: integer
+              observedGeneration:
+                description: metadata.generation of the spec that the operator processed last.
+                type: integer
+              size:
+                anyOf:
+                - type: integer
+                - type: string
+                description: Sum of the sizes of all entries.
+                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                x-kubernetes-int-or-string: true
+              startTime:
+                description: When copying started.
+                format: date-time
+                type: string
+              unreadable:
+                description: Keys of files that could not be read and are missing in the backup. The next one tries again.
+                items:
+                  type: string
+                type: array
+              version:
+                description: Version of the volume in the backup.
+                type: integer
+            type: object
+        required:
+        - spec
+        type: object
+    served: true
+    storage: false
+    subresources:
+      status: {}

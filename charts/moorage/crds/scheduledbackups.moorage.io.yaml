@@ -238,3 +238,228 @@ spec:
     storage: true
     subresources:
       status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .spec.schedule
+      name: Schedule
+      priority: 0
+      type: string
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
+      name: Ready
+      priority: 0
+      type: string
+    - jsonPath: .status.lastSuccessfulTime
+      name: Last good
+      priority: 0
+      type: date
+    - jsonPath: .spec.repository.url
+      name: Repository
+      priority: 1
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      priority: 0
+      type: date
+    deprecated: true
+    deprecationWarning: "moorage.io/v1alpha1 is deprecated; change apiVersion to moorage.io/v1beta1, which has the same fields"
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: "Creates a Backup of each of some Volumes by a schedule, and deletes old ones from the repository. Of times that were missed, only the latest is made up for."
+        properties:
+          spec:
+            description: Desired state.
+            properties:
+              keep:
+                description: "Which backups of this schedule are kept, of each volume; the others are deleted from the repository once a day. What another backup needs stays. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."
+                properties:
+                  daily:
+                    description: Number of days for which to keep the latest one. From 0 to 1000.
+                    maximum: 1000
+                    minimum: 0
+                    type: integer
+                  hourly:
+                    description: Number of hours for which to keep the latest one. From 0 to 1000.
+                    maximum: 1000
+                    minimum: 0
+                    type: integer
+                  last:
+                    description: Number of latest ones to keep. From 0 to 1000.
+                    maximum: 1000
+                    minimum: 0
+                    type: integer
+                  monthly:
+                    description: Number of months for which to keep the latest one. From 0 to 240.
+                    maximum: 240
+                    minimum: 0
+                    type: integer
+                  weekly:
+                    description: Number of weeks for which to keep the latest one. From 0 to 520.
+                    maximum: 520
+                    minimum: 0
+                    type: integer
+                  yearly:
+                    description: Number of years for which to keep the latest one. From 0 to 100.
+                    maximum: 100
+                    minimum: 0
+                    type: integer
+                type: object
+                x-kubernetes-validations:
+                - message: "must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0"
+                  rule: (has(self.last) && self.last > 0) || (has(self.hourly) && self.hourly > 0) || (has(self.daily) && self.daily > 0) || (has(self.weekly) && self.weekly > 0) || (has(self.monthly) && self.monthly > 0) || (has(self.yearly) && self.yearly > 0)
+              repository:
+                description: Where to copy the volumes.
+                properties:
+                  credentialsSecretRef:
+                    description: Secret with the entries accessKeyId and secretAccessKey of the object store; for gs:// those of an HMAC key. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory.
+                    properties:
+                      name:
+                        description: Name of the resource. It is in the same namespace.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  endpoint:
+                    description: "URL of the object store. If omitted, Amazon S3 is used for s3://, and Google Cloud Storage for gs://."
+                    maxLength: 512
+                    minLength: 1
+                    pattern: "^https?://[!-~]+$"
+                    type: string
+                  keySecretRef:
+                    description: "Secret with the entry key: the password that encrypts the backups, a long random text. Keep a copy outside of the cluster: without it, the backups cannot be decrypted."
+                    properties:
+                      name:
+                        description: Name of the resource. It is in the same namespace.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  region:
+                    description: Region of the bucket. Required by some object stores.
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                  url:
+                    description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
+                    maxLength: 1024
+                    minLength: 1
+                    pattern: "^((s3|gs)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                    type: string
+                required:
+                - keySecretRef
+                - url
+                type: object
+              schedule:
+                description: "When to make backups, as a cron schedule. Must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly."
+                maxLength: 128
+                minLength: 1
+                type: string
+                x-kubernetes-validations:
+                - message: "must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly"
+                  rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
+              suspend:
+                default: false
+                description: "If true, no backups are made. Existing ones stay. Defaults to false."
+                type: boolean
+              timeZone:
+                default: Etc/UTC
+                description: "Time zone of the schedule: a name of the IANA database, such as Europe/Berlin. Defaults to Etc/UTC."
+                maxLength: 64
+                minLength: 1
+                pattern: "^[A-Za-z0-9_+/-]+$"
+                type: string
+              volumes:
+                description: "Volumes to copy. If omitted, all in the namespace. At most 1000 items."
+                items:
+                  properties:
+                    name:
+                      description: Name of the resource. It is in the same namespace.
+                      maxLength: 253
+                      minLength: 1
+                      pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                      type: string
+                  required:
+                  - name
+                  type: object
+                maxItems: 1000
+                type: array
+            required:
+            - keep
+            - repository
+            - schedule
+            type: object
+          status:
+            description: "Observed state, written by the operator."
+            properties:
+              conditions:
+                description: "Conditions of the types Ready (the latest backups of all volumes are complete), Progressing (backups are being made) and Degraded (a backup has failed, or the repository has damaged data)."
+                items:
+                  properties:
+                    lastTransitionTime:
+                      description: When the status of the condition last changed.
+                      format: date-time
+                      type: string
+                    message:
+                      description: "Why the condition has its status: a sentence, for people."
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      description: metadata.generation of the spec to which the condition refers.
+                      type: integer
+                    reason:
+                      description: "Why the condition has its status: one word, for programs."
+                      pattern: "^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$"
+                      type: string
+                    status:
+                      description: "True, False or Unknown."
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: "Ready, Progressing or Degraded."
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              lastMaintenanceTime:
+                description: "When old backups were last deleted, and a part of the repository was read and verified."
+                format: date-time
+                type: string
+              lastScheduleTime:
+                description: When the latest backups were due.
+                format: date-time
+                type: string
+              lastSuccessfulTime:
+                description: When the backups were due that are the latest of which all are complete.
+                format: date-time
+                type: string
+              nextScheduleTime:
+                description: When the next backups are due.
+                format: date-time
+                type: string
+              observedGeneration:
+                description: metadata.generation of the spec that the operator processed last.
+                type: integer
+            type: object
+        required:
+        - spec
+        type: object
+    served: true
+    storage: false
+    subresources:
+      status: {}

@@ -781,3 +781,771 @@ spec:
     storage: true
     subresources:
       status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .spec.clusterRef.name
+      name: Cluster
+      priority: 0
+      type: string
+    - jsonPath: .spec.size
+      name: Size
+      priority: 0
+      type: string
+    - jsonPath: .status.used
+      name: Used
+      priority: 0
+      type: string
+    - jsonPath: .spec.replicas
+      name: Replicas
+      priority: 0
+      type: integer
+    - jsonPath: .status.readyReplicas
+      name: Up
+      priority: 0
+      type: integer
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
+      name: Ready
+      priority: 0
+      type: string
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
+      name: Reason
+      priority: 0
+      type: string
+    - jsonPath: .status.leader
+      name: Leader
+      priority: 1
+      type: string
+    - jsonPath: .status.group
+      name: Group
+      priority: 1
+      type: string
+    - jsonPath: .spec.consistency
+      name: Consistency
+      priority: 1
+      type: string
+    - jsonPath: .spec.versioning
+      name: Versioning
+      priority: 1
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      priority: 0
+      type: date
+    deprecated: true
+    deprecationWarning: "moorage.io/v1alpha1 is deprecated; change apiVersion to moorage.io/v1beta1, which has the same fields"
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: "A namespace of files, S3 objects and keys, replicated on storage nodes of a StorageCluster. S3 shows it as a bucket."
+        properties:
+          spec:
+            description: Desired state.
+            properties:
+              changes:
+                description: How much of the change feed is kept for clients that watch the volume.
+                properties:
+                  maxCount:
+                    description: "Maximal number of changes; the oldest ones are dropped. 0 disables the change feed. If omitted, 100000. From 0 to 100000000."
+                    maximum: 100000000
+                    minimum: 0
+                    type: integer
+                  maxValueSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: "Maximal size of the overwritten and deleted values that the change feed keeps. Above it, the oldest changes lose their values. If omitted, 64Mi. Must be a quantity of at least 1Ki, such as 64Mi."
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: "must be a quantity of at least 1Ki, such as 64Mi"
+                      rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Ki')) >= 0
+                type: object
+              clusterRef:
+                description: StorageCluster that stores the volume. Cannot be changed.
+                properties:
+                  name:
+                    description: Name of the resource. It is in the same namespace.
+                    maxLength: 253
+                    minLength: 1
+                    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                    type: string
+                required:
+                - name
+                type: object
+                x-kubernetes-validations:
+                - message: "cannot be changed: make a Volume in the other cluster and copy the data"
+                  rule: self == oldSelf
+              compression:
+                default: None
+                description: "Compression of the data. A change applies to data that is written afterwards. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported. Defaults to None."
+                enum:
+                - Lz4
+                - None
+                - Zstd
+                type: string
+              consistency:
+                default: Quorum
+                description: "Consistency of requests that do not choose another one. Writes always wait for a majority. Strong: reads are linearizable, because the leader asks a majority whether it still leads. Quorum: the leader answers at once; if it was cut off, it may show data that is up to two seconds old. Eventual: any replica answers, and may be behind. Defaults to Quorum."
+                enum:
+                - Eventual
+                - Quorum
+                - Strong
+                type: string
+              cors:
+                description: "Which web sites may access the volume over S3 from their scripts (CORS). The first rule that matches applies. If omitted, none. At most 100 items."
+                items:
+                  properties:
+                    allowedHeaders:
+                      description: Request headers that the rule allows. Each may contain one *. At most 100 items.
+                      items:
+                        maxLength: 1024
+                        pattern: "^[^*]*[*]?[^*]*$"
+                        type: string
+                      maxItems: 100
+                      type: array
+                    allowedMethods:
+                      description: Methods that the rule allows. At most 5 items.
+                      items:
+                        enum:
+                        - DELETE
+                        - GET
+                        - HEAD
+                        - POST
+                        - PUT
+                        type: string
+                      maxItems: 5
+                      minItems: 1
+                      type: array
+                    allowedOrigins:
+                      description: "Origins that the rule allows, such as https://*.example.org. Each may contain one *. At most 100 items."
+                      items:
+                        maxLength: 1024
+                        pattern: "^[^*]*[*]?[^*]*$"
+                        type: string
+                      maxItems: 100
+                      minItems: 1
+                      type: array
+                    exposeHeaders:
+                      description: Response headers that scripts may read. At most 100 items.
+                      items:
+                        maxLength: 1024
+                        pattern: "^[^*]*$"
+                        type: string
+                      maxItems: 100
+                      type: array
+                    id:
+                      description: Name of the rule.
+                      maxLength: 255
+                      type: string
+                    maxAgeSeconds:
+                      description: How long browsers may cache the answer to a preflight request. At least 0.
+                      minimum: 0
+                      type: integer
+                  required:
+                  - allowedMethods
+                  - allowedOrigins
+                  type: object
+                maxItems: 100
+                type: array
+              deduplication:
+                default: false
+                description: "Whether equal pieces of data are stored only once. A change applies to data that is written afterwards. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported. Defaults to false."
+                type: boolean
+              deletionPolicy:
+                default: Retain
+                description: "What happens to the data when the Volume is deleted. Retain: the data stays in the cluster, and a new Volume of the same name adopts it. Delete: the storage nodes delete the data after spec.keepDeletedFor of the StorageCluster; until then a new Volume of the same name adopts it, too. An empty volume is deleted at once. Defaults to Retain."
+                enum:
+                - Delete
+                - Retain
+                type: string
+              encryption:
+                description: "Encryption of the data on disk (AES-256-GCM). If omitted, it is not encrypted. Cannot be added or removed later. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported."
+                properties:
+                  keySecretRef:
+                    description: Secret whose entry masterKey holds 32 bytes. They encrypt the volume's data key. Without this Secret the data is lost.
+                    properties:
+                      name:
+                        description: Name of the resource. It is in the same namespace.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                        type: string
+                    required:
+                    - name
+                    type: object
+                required:
+                - keySecretRef
+                type: object
+              historyWindow:
+                description: "How long every earlier state of the volume stays readable. If omitted, only snapshots keep earlier states. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported. Must be a duration from 0s to 8760h, such as 24h."
+                maxLength: 32
+                type: string
+                x-kubernetes-validations:
+                - message: "must be a duration from 0s to 8760h, such as 24h"
+                  rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('0s') && duration(self) <= duration('8760h')"
+              isolation:
+                default: Shared
+                description: "Shared: the volume shares a Raft group with others, which costs almost nothing. Dedicated: it has a Raft group of its own, so that the load of others does not slow it down. Cannot be changed. Defaults to Shared."
+                enum:
+                - Dedicated
+                - Shared
+                type: string
+                x-kubernetes-validations:
+                - message: "cannot be changed: make a new Volume with the other isolation and copy the data"
+                  rule: self == oldSelf
+              lifecycle:
+                description: "Deletes objects, versions and incomplete uploads by their age. At most 1000 items."
+                items:
+                  properties:
+                    abortUploadDays:
+                      description: "Aborts multipart uploads that are incomplete after this many days. Without such a rule, 30 days. At least 1. Cannot be combined with tags, sizeGreaterThan or sizeLessThan, which uploads do not have."
+                      minimum: 1
+                      type: integer
+                    enabled:
+                      default: true
+                      description: Whether the rule is applied. Defaults to true.
+                      type: boolean
+                    expirationDate:
+                      description: "Deletes current objects from this date on (UTC). Must be a date, such as 2030-12-31."
+                      maxLength: 10
+                      type: string
+                      x-kubernetes-validations:
+                      - message: "must be a date, such as 2030-12-31"
+                        rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}$') && timestamp(self + 'T00:00:00Z').getFullYear() >= 1970"
+                    expirationDays:
+                      description: Deletes current objects that are this many days old. At least 1.
+                      minimum: 1
+                      type: integer
+                    expiredObjectDeleteMarker:
+                      default: false
+                      description: "Removes delete markers that are the only version of their key. Defaults to false. Cannot be combined with tags, which delete markers do not have."
+                      type: boolean
+                    id:
+                      description: "Name of the rule, unique in the volume."
+                      maxLength: 255
+                      minLength: 1
+                      type: string
+                    newerNoncurrentVersions:
+                      description: Number of the newest noncurrent versions of each key that noncurrentDays spares. From 1 to 100. Needs noncurrentDays.
+                      maximum: 100
+                      minimum: 1
+                      type: integer
+                    noncurrentDays:
+                      description: Deletes versions this many days after they were replaced or deleted. At least 1.
+                      minimum: 1
+                      type: integer
+                    prefix:
+                      description: "Selects keys that begin with this prefix. If omitted, all keys."
+                      maxLength: 1024
+                      type: string
+                    s3Filter:
+                      description: "Element in which S3 clients get the conditions, if another one than usual: some compare it with what they sent."
+                      enum:
+                      - And
+                      - Prefix
+                      type: string
+                    sizeGreaterThan:
+                      description: Selects objects of more than this many bytes. At least 0.
+                      minimum: 0
+                      type: integer
+                    sizeLessThan:
+                      description: Selects objects of less than this many bytes. At least 1.
+                      minimum: 1
+                      type: integer
+                    tags:
+                      additionalProperties:
+                        type: string
+                      description: Selects objects that have all of these tags.
+                      type: object
+                  required:
+                  - id
+                  type: object
+                  x-kubernetes-validations:
+                  - message: "must delete something: set expirationDays, expirationDate, expiredObjectDeleteMarker, noncurrentDays or abortUploadDays"
+                    rule: has(self.expirationDays) || has(self.expirationDate) || self.expiredObjectDeleteMarker || has(self.noncurrentDays) || has(self.abortUploadDays)
+                  - message: "must have at most one of expirationDays, expirationDate and expiredObjectDeleteMarker"
+                    rule: "(has(self.expirationDays) ? 1 : 0) + (has(self.expirationDate) ? 1 : 0) + (self.expiredObjectDeleteMarker ? 1 : 0) <= 1"
+                  - fieldPath: .newerNoncurrentVersions
+                    message: needs noncurrentDays
+                    rule: '!has(self.newerNoncurrentVersions) || has(self.noncurrentDays)'
+                  - fieldPath: .abortUploadDays
+                    message: "cannot be combined with tags, sizeGreaterThan or sizeLessThan, which uploads do not have"
+                    rule: '!has(self.abortUploadDays) || !(has(self.tags) || has(self.sizeGreaterThan) || has(self.sizeLessThan))'
+                  - fieldPath: .expiredObjectDeleteMarker
+                    message: "cannot be combined with tags, which delete markers do not have"
+                    rule: '!self.expiredObjectDeleteMarker || !has(self.tags)'
+                maxItems: 1000
+                type: array
+                x-kubernetes-list-map-keys:
+                - id
+                x-kubernetes-list-type: map
+              maxEntries:
+                description: "Quota for the number of files, objects and keys. Writes above it fail with status 507. If omitted, there is no limit. At least 1."
+                minimum: 1
+                type: integer
+              objectLock:
+                description: "Protects versions from being deleted or replaced before a date (S3 Object Lock). If omitted, versions cannot be locked."
+                properties:
+                  defaultRetention:
+                    description: "Locks each new version whose request does not choose another lock. If omitted, only requests lock versions. Must have either days or years. Needs enabled: true."
+                    properties:
+                      days:
+                        description: Length of the lock in days. From 1 to 36500.
+                        maximum: 36500
+                        minimum: 1
+                        type: integer
+                      mode:
+                        description: "Governance: users with a special permission can shorten or remove the lock. Compliance: no user can."
+                        enum:
+                        - Compliance
+                        - Governance
+                        type: string
+                      years:
+                        description: Length of the lock in years of 365 days. From 1 to 100.
+                        maximum: 100
+                        minimum: 1
+                        type: integer
+                    required:
+                    - mode
+                    type: object
+                    x-kubernetes-validations:
+                    - message: must have either days or years
+                      rule: has(self.days) != has(self.years)
+                  enabled:
+                    default: false
+                    description: Whether versions can be locked. Needs versioning Enabled. Cannot be disabled again. Defaults to false.
+                    type: boolean
+                type: object
+                x-kubernetes-validations:
+                - fieldPath: .defaultRetention
+                  message: "needs enabled: true"
+                  rule: self.enabled || !has(self.defaultRetention)
+              policy:
+                description: "Bucket policy of S3: a JSON document that allows or denies actions to users, for every API. It takes precedence over the grants of StorageUsers. While it is not valid, it denies everything. Must be a JSON document that begins with {."
+                maxLength: 20480
+                type: string
+                x-kubernetes-validations:
+                - message: "must be a JSON document that begins with {"
+                  rule: "self.startsWith('{')"
+              replicas:
+                default: 3
+                description: "Number of storage nodes that store the data. 3 tolerate the loss of 1 node, 5 of 2. An even number would tolerate no more than the odd number below it. Can change while the volume is in use. Defaults to 3. From 1 to 7. Must be odd: 1, 3, 5 or 7."
+                maximum: 7
+                minimum: 1
+                type: integer
+                x-kubernetes-validations:
+                - message: "must be odd: 1, 3, 5 or 7"
+                  rule: self % 2 == 1
+              restoreFrom:
+                description: "Backup from which the volume is filled when it is created. It serves requests when everything is there. If the cluster has data of this volume already, nothing is restored."
+                properties:
+                  at:
+                    description: "Time of the wanted state in RFC 3339, such as 2026-12-24T18:00:00Z. The latest backup that is not newer is restored. If omitted, the latest."
+                    maxLength: 40
+                    minLength: 1
+                    pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$"
+                    type: string
+                  prefix:
+                    description: "Only entries whose keys begin with this are restored, such as docs/."
+                    maxLength: 1024
+                    type: string
+                  repository:
+                    description: Where the backup is.
+                    properties:
+                      credentialsSecretRef:
+                        description: Secret with the entries accessKeyId and secretAccessKey of the object store; for gs:// those of an HMAC key. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory.
+                        properties:
+                          name:
+                            description: Name of the resource. It is in the same namespace.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      endpoint:
+                        description: "URL of the object store. If omitted, Amazon S3 is used for s3://, and Google Cloud Storage for gs://."
+                        maxLength: 512
+                        minLength: 1
+                        pattern: "^https?://[!-~]+$"
+                        type: string
+                      keySecretRef:
+                        description: "Secret with the entry key: the password that encrypts the backups, a long random text. Keep a copy outside of the cluster: without it, the backups cannot be decrypted."
+                        properties:
+                          name:
+                            description: Name of the resource. It is in the same namespace.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      region:
+                        description: Region of the bucket. Required by some object stores.
+                        maxLength: 64
+                        minLength: 1
+                        type: string
+                      url:
+                        description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
+                        maxLength: 1024
+                        minLength: 1
+                        pattern: "^((s3|gs)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                        type: string
+                    required:
+                    - keySecretRef
+                    - url
+                    type: object
+                  volume:
+                    description: "Name of the volume that was saved. If omitted, the name of this Volume."
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                required:
+                - repository
+                type: object
+              s3:
+                description: What only the S3 API knows about the volume.
+                properties:
+                  encryption:
+                    description: "Encrypts objects whose requests do not ask for it (SSE-S3). Needs a key of the cluster. If omitted, they are not encrypted."
+                    properties:
+                      algorithm:
+                        description: Algorithm.
+                        enum:
+                        - AES256
+                        type: string
+                      bucketKeyEnabled:
+                        default: false
+                        description: "Returned to S3 clients. Has no effect, because it concerns key services only. Defaults to false."
+                        type: boolean
+                    required:
+                    - algorithm
+                    type: object
+                  locationConstraint:
+                    description: LocationConstraint of the request that created the volume.
+                    maxLength: 63
+                    type: string
+                  objectOwnership:
+                    description: "Answer to GetBucketOwnershipControls. Has no other effect, because there are no ACLs."
+                    enum:
+                    - BucketOwnerEnforced
+                    type: string
+                  owner:
+                    description: "StorageUser who created the volume. It sees the volume and can always read and change spec.policy, so that a wrong policy cannot lock it out."
+                    maxLength: 253
+                    minLength: 1
+                    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                    type: string
+                  publicAccessBlock:
+                    description: Restricts what spec.policy can allow to everybody.
+                    properties:
+                      blockPublicAcls:
+                        default: false
+                        description: "Has no effect, because there are no ACLs. Defaults to false."
+                        type: boolean
+                      blockPublicPolicy:
+                        default: false
+                        description: Refuses PutBucketPolicy with a policy that allows something to everybody. Defaults to false.
+                        type: boolean
+                      ignorePublicAcls:
+                        default: false
+                        description: "Has no effect, because there are no ACLs. Defaults to false."
+                        type: boolean
+                      restrictPublicBuckets:
+                        default: false
+                        description: Ignores spec.policy for requests without credentials. Defaults to false.
+                        type: boolean
+                    type: object
+                  tags:
+                    additionalProperties:
+                      type: string
+                    description: "Tags of the bucket. Unlike labels, Kubernetes does not know them."
+                    type: object
+                type: object
+              size:
+                anyOf:
+                - type: integer
+                - type: string
+                description: "Quota for the sum of the sizes of all entries. Writes above it fail with status 507. If omitted, only the disks limit the volume. Can be raised but not lowered. Must be a quantity of at least 1Mi, such as 100Gi."
+                x-kubernetes-int-or-string: true
+                x-kubernetes-validations:
+                - message: "must be a quantity of at least 1Mi, such as 100Gi"
+                  rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi')) >= 0
+                - message: "cannot shrink: sizes only grow"
+                  messageExpression: "'cannot shrink from ' + string(oldSelf) + ' to ' + string(self) + ': sizes only grow'"
+                  rule: quantity(string(self)).compareTo(quantity(string(oldSelf))) >= 0
+              snapshots:
+                description: "Creates and deletes snapshots by a schedule. If omitted, there are no scheduled snapshots."
+                properties:
+                  keep:
+                    description: "Which snapshots of this schedule are kept; the others are deleted. Snapshots that were created by hand are never deleted. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."
+                    properties:
+                      daily:
+                        description: Number of days for which to keep the latest one. From 0 to 1000.
+                        maximum: 1000
+                        minimum: 0
+                        type: integer
+                      hourly:
+                        description: Number of hours for which to keep the latest one. From 0 to 1000.
+                        maximum: 1000
+                        minimum: 0
+                        type: integer
+                      last:
+                        description: Number of latest ones to keep. From 0 to 1000.
+                        maximum: 1000
+                        minimum: 0
+                        type: integer
+                      monthly:
+                        description: Number of months for which to keep the latest one. From 0 to 240.
+                        maximum: 240
+                        minimum: 0
+                        type: integer
+                      weekly:
+                        description: Number of weeks for which to keep the latest one. From 0 to 520.
+                        maximum: 520
+                        minimum: 0
+                        type: integer
+                      yearly:
+                        description: Number of years for which to keep the latest one. From 0 to 100.
+                        maximum: 100
+                        minimum: 0
+                        type: integer
+                    type: object
+                    x-kubernetes-validations:
+                    - message: "must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0"
+                      rule: (has(self.last) && self.last > 0) || (has(self.hourly) && self.hourly > 0) || (has(self.daily) && self.daily > 0) || (has(self.weekly) && self.weekly > 0) || (has(self.monthly) && self.monthly > 0) || (has(self.yearly) && self.yearly > 0)
+                  schedule:
+                    description: "When to create a snapshot, as a cron schedule. Must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly."
+                    maxLength: 128
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: "must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly"
+                      rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
+                  suspend:
+                    default: false
+                    description: "If true, no snapshots are created. Existing ones stay until they expire. Defaults to false."
+                    type: boolean
+                  timeZone:
+                    default: Etc/UTC
+                    description: "Time zone of the schedule: a name of the IANA database, such as Europe/Berlin. Defaults to Etc/UTC."
+                    maxLength: 64
+                    minLength: 1
+                    pattern: "^[A-Za-z0-9_+/-]+$"
+                    type: string
+                required:
+                - keep
+                - schedule
+                type: object
+              tiering:
+                description: "Moves data that has not been read for some time to an object store. If omitted, all data stays on the storage nodes. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported."
+                properties:
+                  after:
+                    description: "Time since the last read after which data is moved. Must be a duration from 1h to 87600h, such as 720h."
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: "must be a duration from 1h to 87600h, such as 720h"
+                      rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1h') && duration(self) <= duration('87600h')"
+                  store:
+                    description: Object store to which the data is moved.
+                    properties:
+                      bucket:
+                        description: Name of an existing bucket.
+                        maxLength: 63
+                        minLength: 3
+                        pattern: "^[a-z0-9][a-z0-9.-]*[a-z0-9]$"
+                        type: string
+                      credentialsSecretRef:
+                        description: Secret with the entries accessKeyId and secretAccessKey.
+                        properties:
+                          name:
+                            description: Name of the resource. It is in the same namespace.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      endpoint:
+                        description: "URL of the object store. If omitted, Amazon S3 is used."
+                        maxLength: 512
+                        minLength: 1
+                        pattern: "^https?://[!-~]+$"
+                        type: string
+                      prefix:
+                        description: "Prefix for the keys of all objects, such as moorage/production/. If omitted, keys have no prefix."
+                        maxLength: 512
+                        type: string
+                      region:
+                        description: Region of the bucket. Required by some object stores.
+                        maxLength: 64
+                        minLength: 1
+                        type: string
+                    required:
+                    - bucket
+                    - credentialsSecretRef
+                    type: object
+                required:
+                - after
+                - store
+                type: object
+              versioning:
+                default: Disabled
+                description: "What happens to versions of files, objects and keys that are replaced or deleted. Disabled: they are discarded. Enabled: they are kept, and S3 clients can list, read and restore them. Suspended: those that were written while versioning was enabled are kept. Cannot become Disabled again while versions are kept. Defaults to Disabled. Must be Enabled while objectLock is enabled."
+                enum:
+                - Disabled
+                - Enabled
+                - Suspended
+                type: string
+            required:
+            - clusterRef
+            type: object
+            x-kubernetes-validations:
+            - fieldPath: .encryption
+              message: "encryption cannot be added or removed later: make a new Volume and copy the data"
+              reason: FieldValueForbidden
+              rule: has(self.encryption) == has(oldSelf.encryption)
+            - fieldPath: .objectLock
+              message: "cannot be disabled: versions may be locked"
+              reason: FieldValueForbidden
+              rule: '!has(oldSelf.objectLock) || !oldSelf.objectLock.enabled || has(self.objectLock) && self.objectLock.enabled'
+            - fieldPath: .versioning
+              message: must be Enabled while objectLock is enabled
+              rule: '!has(self.objectLock) || !self.objectLock.enabled || self.versioning == ''Enabled'''
+          status:
+            description: "Observed state, written by the operator."
+            properties:
+              conditions:
+                description: "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec)."
+                items:
+                  properties:
+                    lastTransitionTime:
+                      description: When the status of the condition last changed.
+                      format: date-time
+                      type: string
+                    message:
+                      description: "Why the condition has its status: a sentence, for people."
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      description: metadata.generation of the spec to which the condition refers.
+                      type: integer
+                    reason:
+                      description: "Why the condition has its status: one word, for programs."
+                      pattern: "^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$"
+                      type: string
+                    status:
+                      description: "True, False or Unknown."
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: "Ready, Progressing or Degraded."
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              endpoints:
+                description: URLs of the volume.
+                properties:
+                  rest:
+                    description: URL of the volume's files in the REST API.
+                    type: string
+                  s3:
+                    description: "URL of the S3 API, in which the volume is a bucket."
+                    type: string
+                type: object
+              entries:
+                description: "Number of files, objects, keys and directories."
+                type: integer
+              group:
+                description: "Id of the Raft group that holds the volume, a UUID."
+                type: string
+              lastSnapshotTime:
+                description: When the latest scheduled snapshot was due.
+                format: date-time
+                type: string
+              leader:
+                description: Name of the storage node that leads the group. Absent if there is no leader.
+                type: string
+              logicalBytes:
+                description: Sum of the sizes of all entries in bytes. spec.size limits it.
+                format: int64
+                type: integer
+              nextSnapshotTime:
+                description: When the next scheduled snapshot is due.
+                format: date-time
+                type: string
+              observedGeneration:
+                description: metadata.generation of the spec that the operator processed last.
+                type: integer
+              readyReplicas:
+                description: Number of replicas in state Ready.
+                type: integer
+              replicas:
+                description: Replicas of the group.
+                items:
+                  properties:
+                    lag:
+                      description: Committed log entries that the replica has not applied yet; 0 below 1000. Absent if unknown.
+                      type: integer
+                    missingExtents:
+                      description: Extents (pieces of data) that the replica has to fetch from others. Absent if unknown.
+                      type: integer
+                    node:
+                      description: Name of the storage node.
+                      type: string
+                    nodeId:
+                      description: "Node id: name and incarnation of the storage node."
+                      type: string
+                    role:
+                      description: "Raft role: Leader, Follower, Candidate, Listener or Unknown."
+                      type: string
+                    state:
+                      description: "Ready, CatchingUp, Joining, Failed or Unreachable."
+                      type: string
+                  required:
+                  - node
+                  - nodeId
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - nodeId
+                x-kubernetes-list-type: map
+              used:
+                description: "usedBytes in a readable form, such as 1.5Gi."
+                type: string
+              usedBytes:
+                description: "Bytes that the volume takes on each replica, including snapshots."
+                format: int64
+                type: integer
+              volumeId:
+                description: Id of the volume in its group. Absent until the volume has been created.
+                type: integer
+            type: object
+        required:
+        - spec
+        type: object
+        x-kubernetes-validations:
+        - message: metadata.name must have at most 63 characters
+          rule: size(self.metadata.name) <= 63
+        - message: "metadata.name must not be system, which is the cluster's own volume"
+          rule: self.metadata.name != 'system'
+    selectableFields:
+    - jsonPath: .spec.clusterRef.name
+    served: true
+    storage: false
+    subresources:
+      status: {}

@@ -13,6 +13,8 @@
   <!-- Would write the bodies of webhooks, which are stored data, when the root level is DEBUG. -->
   <logger name="org.apache.hc.client5.http.wire" level="OFF"/>
   <logger name="org.apache.hc.client5.http.headers" level="OFF"/>
+  <!-- Warns at each start that our resources have a beta version. -->
+  <logger name="io.fabric8.kubernetes.client.dsl.internal.VersionUsageUtils" level="ERROR"/>
   <root level="INFO">
     <appender-ref ref="CONSOLE"/>
   </root>

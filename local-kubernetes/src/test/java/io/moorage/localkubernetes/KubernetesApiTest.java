@@ -81,6 +81,23 @@ class KubernetesApiTest {
     }
 
     @Test
+    void aResourceOfTheFormerVersionIsServedInBothVersions() {
+        apply("former", false, VOLUME.replace("v1beta1", "v1alpha1"));
+        assertThat(get().getApiVersion()).isEqualTo("moorage.io/v1beta1");
+
+        assertThat(apply("former", false, VOLUME).getMetadata().getGeneration())
+                .as("another apiVersion is no change of the spec")
+                .isEqualTo(1);
+        kubernetes
+                .client
+                .resource(volume())
+                .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"replicas\":5}}");
+
+        assertThat(kubernetes.client.raw("/apis/moorage.io/v1alpha1/namespaces/default/volumes"))
+                .contains("\"items\":[{\"apiVersion\":\"moorage.io/v1alpha1\"", "\"replicas\":5");
+    }
+
+    @Test
     void writesSetDefaultsVersionsAndGenerations() {
         kubernetes.client.resource(volume()).create();
         Volume made = get();

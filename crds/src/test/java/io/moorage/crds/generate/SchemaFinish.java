@@ -74,7 +74,21 @@ final class SchemaFinish implements CRDPostProcessor {
             each.setAdditionalPrinterColumns(inOrder(each.getAdditionalPrinterColumns(), type));
             walk("", "", root);
         }
+        CustomResourceDefinitionVersion current =
+                definition.getSpec().getVersions().get(0);
+        definition.getSpec().setVersions(List.of(current, formerVersion(current)));
         return definition;
+    }
+
+    /** Has the same schema, so that Kubernetes converts between the two without a webhook: decision 38. */
+    private static CustomResourceDefinitionVersion formerVersion(CustomResourceDefinitionVersion current) {
+        return current.edit()
+                .withName("v1alpha1")
+                .withStorage(false)
+                .withDeprecated(true)
+                .withDeprecationWarning("moorage.io/v1alpha1 is deprecated; change apiVersion to moorage.io/"
+                        + current.getName() + ", which has the same fields")
+                .build();
     }
 
     /** Restores the order of the annotations, because the generator keeps columns in a set. */

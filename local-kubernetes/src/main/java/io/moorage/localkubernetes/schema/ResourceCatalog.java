@@ -95,8 +95,12 @@ public final class ResourceCatalog {
     private void addCustom(ObjectNode crd) {
         definitions.add(crd);
         JsonNode spec = crd.path("spec");
+        // The storage version comes first, so that searches without a version find it.
+        spec.path("versions").forEach(version -> addVersion(spec, version));
+    }
+
+    private void addVersion(JsonNode spec, JsonNode version) {
         JsonNode names = spec.path("names");
-        JsonNode version = spec.path("versions").path(0);
         JsonNode scale = version.path("subresources").path("scale");
         ObjectNode schema = version.path("schema").path("openAPIV3Schema").deepCopy();
         String definition = "io.moorage." + version.path("name").asText() + "."

@@ -35,6 +35,12 @@ public record ResourceType(
         return group.isEmpty() ? version : group + "/" + version;
     }
 
+    /** Returns a stored resource in this version. All versions of a type have the same fields. Does not copy them. */
+    public ObjectNode convert(ObjectNode stored) {
+        ObjectNode converted = stored.objectNode().setAll(stored);
+        return converted.put("apiVersion", apiVersion());
+    }
+
     /** Name with its group, as kubectl writes it: "volumes.moorage.io". */
     public String resource() {
         return group.isEmpty() ? plural : plural + "." + group;

@@ -63,7 +63,11 @@ public final class ResourceRegistry {
     }
 
     public Optional<ObjectNode> find(String plural, String namespace, String name) {
-        return store.get(ref(plural, namespace, name).key());
+        return find(ref(plural, namespace, name));
+    }
+
+    private Optional<ObjectNode> find(ResourceRef resource) {
+        return store.get(resource.key()).map(resource.type()::convert);
     }
 
     /** @param namespace "" for all namespaces */
@@ -77,7 +81,7 @@ public final class ResourceRegistry {
 
     /** @throws StatusException 404 if there is no such resource */
     ObjectNode get(ResourceRef resource) {
-        return store.get(resource.key()).orElseThrow(() -> StatusException.notFound(resource));
+        return find(resource).orElseThrow(() -> StatusException.notFound(resource));
     }
 
     /**
@@ -166,7 +170,7 @@ public final class ResourceRegistry {
         Written written;
         synchronized (store) {
             if (contentType.equals(APPLY_PATCH)) {
-                ObjectNode live = store.get(resource.key()).orElse(null);
+                ObjectNode live = find(resource).orElse(null);
                 written = apply(resource, live, object(patch), options);
             } else {
                 ObjectNode live = get(resource);

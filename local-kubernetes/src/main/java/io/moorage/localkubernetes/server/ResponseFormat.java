@@ -73,7 +73,7 @@ record ResponseFormat(Form form, String includeObject, InstantSource clock) {
                         object.at("/metadata/resourceVersion").asText(),
                         true);
             case METADATA -> metadata(object);
-            case FULL -> object;
+            case FULL -> type.convert(object);
         };
     }
 
@@ -87,7 +87,7 @@ record ResponseFormat(Form form, String includeObject, InstantSource clock) {
                 .put("apiVersion", metadata ? "meta.k8s.io/v1" : type.apiVersion());
         list.putObject("metadata").put("resourceVersion", version);
         ArrayNode items = list.putArray("items");
-        objects.forEach(object -> items.add(metadata ? metadata(object) : object));
+        objects.forEach(object -> items.add(metadata ? metadata(object) : type.convert(object)));
         return list;
     }
 
