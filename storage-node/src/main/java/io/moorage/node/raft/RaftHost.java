@@ -21,6 +21,7 @@ import io.moorage.node.replica.Replica;
 import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.replica.StateDirectory;
 import io.moorage.node.rpc.PeerClient;
+import io.moorage.node.rpc.PeerClient.PreVote;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.PreVoteRequest;
@@ -245,9 +246,9 @@ public final class RaftHost implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Boolean> preVote(RaftPeer member, PreVoteRequest candidate) {
+        public CompletableFuture<PreVote> preVote(RaftPeer member, PreVoteRequest candidate) {
             return member.getClientAddress() == null
-                    ? CompletableFuture.completedFuture(false)
+                    ? CompletableFuture.completedFuture(PreVote.UNANSWERED)
                     : peers.preVote(member.getId().toString(), member.getClientAddress(), candidate);
         }
     }

@@ -174,14 +174,21 @@ public final class PeerClient implements AutoCloseable {
         return isDown;
     }
 
+    /** A member's answer to {@link #preVote}. */
+    public enum PreVote {
+        GRANTED,
+        REFUSED,
+        UNANSWERED
+    }
+
     /**
      * Asks a member whether it would vote for this node.
      *
-     * @return false also if it does not answer within {@value #PRE_VOTE_TIMEOUT_MS} ms. Never fails. Completes on a thread that must
+     * @return UNANSWERED after {@value #PRE_VOTE_TIMEOUT_MS} ms. Never fails. Completes on a thread that must
      *     not block
      */
-    public CompletableFuture<Boolean> preVote(String nodeId, String address, PreVoteRequest candidate) {
-        CompletableFuture<Boolean> granted = new CompletableFuture<>();
+    public CompletableFuture<PreVote> preVote(String nodeId, String address, PreVoteRequest candidate) {
+        CompletableFuture<PreVote> answer = new CompletableFuture<>();
         Futures.addCallback(
                 ReplicaServiceGrpc.newFutureStub(channel(address))
                         .withDeadlineAfter(PRE_VOTE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
@@ -189,17 +196,18 @@ public final class PeerClient implements AutoCloseable {
                 new FutureCallback<PreVoteResponse>() {
                     @Override
                     public void onSuccess(PreVoteResponse response) {
-                        granted.complete(
-                                response.getGranted() && response.getNodeId().equals(nodeId));
+                        PreVote vote = response.getGranted() ? PreVote.GRANTED : PreVote.REFUSED;
+                        // A node that lost its disk answers at the address of the member that it was.
+                        answer.complete(response.getNodeId().equals(nodeId) ? vote : PreVote.UNANSWERED);
                     }
 
                     @Override
                     public void onFailure(Throwable cause) {
-                        granted.complete(false);
+                        answer.complete(PreVote.UNANSWERED);
                     }
                 },
                 MoreExecutors.directExecutor());
-        return granted;
+        return answer;
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.moorage.protocol.v1.CommandBatch;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -55,6 +56,8 @@ final class GroupStateMachine extends BaseStateMachine {
     private volatile SnapshotFlusher flusher;
     /** Position of the latest snapshot. */
     private volatile TermIndex snapshot = TermIndex.INITIAL_VALUE;
+
+    private final ReplayTimer replay = new ReplayTimer();
 
     GroupStateMachine(LocalGroups groups, Replica replica) {
         this.groups = groups;
@@ -160,6 +163,7 @@ final class GroupStateMachine extends BaseStateMachine {
         }
         updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
         flusher.applied(getLastAppliedTermIndex(), logged.getLogData().size());
+        replay.applied(entry.getIndex());
         return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
@@ -205,6 +209,7 @@ final class GroupStateMachine extends BaseStateMachine {
         replica.advance(term, index);
         updateLastAppliedTermIndex(term, index);
         flusher.applied(getLastAppliedTermIndex(), 0);
+        replay.applied(index);
     }
 
     /** Called after Ratis has confirmed the leader lease, which is all that a read request is for: data is read from the store. */
@@ -276,6 +281,31 @@ final class GroupStateMachine extends BaseStateMachine {
     public void close() {
         if (getLifeCycleState() != LifeCycle.State.CLOSED) {
             getLifeCycle().checkStateAndClose(replica::close);
+        }
+    }
+
+    /** Logs once how long this member took after its start to apply the log that it had. For the apply thread. */
+    private final class ReplayTimer {
+        private long firstIndex = -1;
+        private long lastIndex;
+        private long startNanos;
+
+        void applied(long index) {
+            if (firstIndex < 0) {
+                firstIndex = index;
+                startNanos = System.nanoTime();
+                try {
+                    lastIndex = division().getRaftLog().getNextIndex() - 1;
+                } catch (IOException e) {
+                    LOG.debug("{}: removed before its log was replayed", getGroupId());
+                }
+            } else if (index == lastIndex) {
+                LOG.info(
+                        "{}: replayed {} log entries in {} ms",
+                        getGroupId(),
+                        lastIndex - firstIndex + 1,
+                        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.moorage.node.raft.group;
 
 import io.moorage.node.rpc.CallException;
+import io.moorage.node.rpc.PeerClient.PreVote;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.PreVoteRequest;
 import java.io.IOException;
@@ -35,8 +36,9 @@ import org.slf4j.LoggerFactory;
  * and would not be the better candidate. Better is first who has more of the log, as Raft demands, then the preferred leader, then who
  * has applied more: a leader serves nothing until it has applied its log.
  *
- * <p><b>Election.</b> With the pre-votes of a majority, Ratis starts a normal election, whose votes alone decide. If nothing comes of it,
- * Ratis' own timers start one later. Thread-safe.
+ * <p><b>Election.</b> If a majority grants its pre-votes and no member refuses, Ratis starts a normal election, whose votes alone decide.
+ * A majority alone is not enough: of three members without a leader, the worst would agree to both others, which then split the vote. If
+ * no leader is elected, Ratis' own timers start another election. Thread-safe.
  */
 public final class LeaderWatch {
     /** Interval in which {@link #run} must be called. */
@@ -58,8 +60,8 @@ public final class LeaderWatch {
         /** Whether connections to a member fail. Does not block. */
         boolean isDown(RaftPeer member);
 
-        /** Asks a member for its pre-vote; false if it does not answer. Never fails. */
-        CompletableFuture<Boolean> preVote(RaftPeer member, PreVoteRequest candidate);
+        /** Asks a member for its pre-vote. Never fails. */
+        CompletableFuture<PreVote> preVote(RaftPeer member, PreVoteRequest candidate);
     }
 
     /** Starts an election with this node as the candidate. */
@@ -118,17 +120,23 @@ public final class LeaderWatch {
         RaftPeerId leader = division.getInfo().getLeaderId();
         PreVoteRequest candidate = candidacy(group, division);
         Majority majority = new Majority(division.getRaftConf());
-        majority.reached().thenRunAsync(() -> startElection(group, candidate, leader), executor);
         majority.add(self);
+        CompletableFuture<Boolean> refused = CompletableFuture.completedFuture(false);
         for (RaftPeer member : majority.members()) {
             if (!member.getId().equals(self) && !member.getId().equals(leader)) {
-                members.preVote(member, candidate).thenAccept(granted -> {
-                    if (granted) {
+                refused = refused.thenCombine(members.preVote(member, candidate), (byOthers, vote) -> {
+                    if (vote == PreVote.GRANTED) {
                         majority.add(member.getId());
                     }
+                    return byOthers || vote == PreVote.REFUSED;
                 });
             }
         }
+        refused.thenAccept(isRefused -> {
+            if (!isRefused && majority.reached().isDone()) {
+                executor.execute(() -> startElection(group, candidate, leader));
+            }
+        });
     }
 
     private void startElection(UUID group, PreVoteRequest candidate, RaftPeerId lostLeader) {
@@ -189,8 +197,9 @@ public final class LeaderWatch {
                             || follower.getLeaderInfo().getLastRpcElapsedTimeMs() <= sinceLastRunMs);
             // In a new term this member has just voted, and the leader of that term gets its time.
             if (isHeard || !info.isFollower() || info.getCurrentTerm() != term) {
+                // A member that has just started asks at once. If the group has a leader, the others refuse.
+                runs = term < 0 && leader == null ? silentRuns : 0;
                 term = info.getCurrentTerm();
-                runs = 0;
                 downRuns = 0;
                 return;
             }

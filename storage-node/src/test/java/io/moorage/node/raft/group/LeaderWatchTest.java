@@ -2,6 +2,7 @@ package io.moorage.node.raft.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.node.rpc.PeerClient.PreVote;
 import io.moorage.protocol.v1.PreVoteRequest;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.FollowerInfoProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
@@ -65,9 +67,10 @@ class LeaderWatchTest {
         }
 
         @Override
-        public CompletableFuture<Boolean> preVote(RaftPeer member, PreVoteRequest candidate) {
+        public CompletableFuture<PreVote> preVote(RaftPeer member, PreVoteRequest candidate) {
             Member asked = members.get(member.getId().toString());
-            return CompletableFuture.completedFuture(asked.answers && asked.watch.grants(GROUP, candidate));
+            PreVote vote = asked.watch.grants(GROUP, candidate) ? PreVote.GRANTED : PreVote.REFUSED;
+            return CompletableFuture.completedFuture(asked.answers ? vote : PreVote.UNANSWERED);
         }
 
         private RaftServer.Division division() {
@@ -122,8 +125,10 @@ class LeaderWatchTest {
         members.put("b", b);
     }
 
-    private static Collection<RaftPeer> peers() {
-        return List.of(peer("a", 0), peer("b", 0), peer("c", 0));
+    private Collection<RaftPeer> peers() {
+        return Stream.concat(members.keySet().stream(), Stream.of("c"))
+                .map(id -> peer(id, 0))
+                .toList();
     }
 
     private static RaftPeer peer(String id, int priority) {
@@ -141,8 +146,7 @@ class LeaderWatchTest {
 
     private void run(int times) {
         for (int i = 0; i < times; i++) {
-            a.watch.run();
-            b.watch.run();
+            members.values().forEach(member -> member.watch.run());
         }
     }
 
@@ -152,6 +156,18 @@ class LeaderWatchTest {
         assertThat(elections).isEmpty();
         run(2);
         assertThat(elections).isNotEmpty().containsOnly("b replaces c");
+    }
+
+    @Test
+    void secondBestMemberDoesNotSplitTheVote() {
+        members.put("d", new Member("d"));
+        members.put("e", new Member("e"));
+        run(2 * TIMEOUT_RUNS);
+        assertThat(elections).containsOnly("e replaces c");
+
+        members.get("e").answers = false;
+        run(1);
+        assertThat(elections).as("a silent member does not stop the others").contains("d replaces c");
     }
 
     @Test
