@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.moorage.cli.cluster.LocalCluster;
+import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.it.ProcessCluster.Result;
 import io.moorage.it.ProcessCluster.Running;
 import java.io.IOException;
@@ -137,6 +139,28 @@ class CrashIT {
 
         cluster.run("up").succeeded();
         cluster.run("status", "--wait", "90s").succeeded();
+    }
+
+    @Test
+    void statusWaitsForAllApiServers() throws Exception {
+        scaleApiServers(2);
+        try {
+            assertThat(cluster.run("status", "--wait", "90s", "--json")
+                            .succeeded()
+                            .json()
+                            .path("apiServers")
+                            .findValuesAsText("state"))
+                    .containsExactly("running", "running");
+        } finally {
+            scaleApiServers(1);
+        }
+    }
+
+    private void scaleApiServers(int replicas) throws IOException {
+        new LocalClusterClient(LocalCluster.find(cluster.data()).orElseThrow())
+                .apply(
+                        "/apis/moorage.io/v1beta1/namespaces/default/storageclusters/local",
+                        Map.of("spec", Map.of("api", Map.of("replicas", replicas))));
     }
 
     private Void checkSizeUntil(AtomicBoolean over) throws Exception {

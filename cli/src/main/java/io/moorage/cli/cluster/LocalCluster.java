@@ -73,7 +73,8 @@ public final class LocalCluster {
             "data",
             "kubernetes");
     private static final String NODE_PREFIX = NAME + "-node-";
-    private static final String FIRST_API_SERVER = NAME + "-api-0";
+    private static final String API_PREFIX = NAME + "-api-";
+    private static final String FIRST_API_SERVER = API_PREFIX + 0;
     private static final int SUPERVISOR_HEAP_MIB = 256;
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration KILLED_TIMEOUT = Duration.ofSeconds(30);
@@ -180,12 +181,25 @@ public final class LocalCluster {
     }
 
     public String apiUrl() {
-        return (file.tls() ? "https" : "http") + "://127.0.0.1:" + file.apiPort();
+        return url("127.0.0.1:" + file.apiPort());
+    }
+
+    private String url(String address) {
+        return (file.tls() ? "https://" : "http://") + address;
     }
 
     /** The REST API with the credentials of the user admin, if they exist already. */
     public Endpoint api() throws IOException {
-        Endpoint api = Endpoint.of(apiUrl()).withRemedy("`moorage up` creates them");
+        return endpoint(apiUrl());
+    }
+
+    /** Like {@link #api()}, at any API server that has been started. */
+    public Endpoint api(ManagedProcess server) throws IOException {
+        return endpoint(url(address(server)));
+    }
+
+    private Endpoint endpoint(String url) throws IOException {
+        Endpoint api = Endpoint.of(url).withRemedy("`moorage up` creates them");
         if (file.tls() && Files.exists(directory.resolve(CA))) {
             api = api.trusting(Files.readString(directory.resolve(CA)));
         }
@@ -236,6 +250,11 @@ public final class LocalCluster {
     /** The StorageCluster's first API server. */
     public ManagedProcess apiServer() {
         return managed(FIRST_API_SERVER);
+    }
+
+    /** An API server by its ordinal, whether it was started or not. */
+    public ManagedProcess apiServer(int ordinal) {
+        return managed(API_PREFIX + ordinal);
     }
 
     /** Returns the StorageCluster's storage nodes by ordinal; before the first start those that will be started. */

@@ -155,13 +155,15 @@ public final class LocalClusterClient {
 
     /** Returns the number of storage nodes that the StorageCluster specifies; empty if there is no StorageCluster. */
     public Optional<Integer> nodes() throws IOException {
+        return find(CLUSTER).map(found -> found.at("/spec/nodes").asInt());
+    }
+
+    /** Returns the number of API servers that the StorageCluster specifies; 1 while the supervisor does not answer. */
+    public int apiServers() throws IOException {
         try {
-            return Optional.of(get(CLUSTER).at("/spec/nodes").asInt());
+            return get(CLUSTER).at("/spec/api/replicas").asInt(1);
         } catch (Failure e) {
-            if (e.exitCode() == ExitCode.NOT_FOUND) {
-                return Optional.empty();
-            }
-            throw e;
+            return 1;
         }
     }
 

@@ -7,8 +7,11 @@ import io.moorage.api.cluster.NodesApi;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.cli.Failure;
 import io.moorage.cli.cluster.LocalCluster;
+import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.rest.ApiClient;
+import io.moorage.cli.rest.ApiRequest;
+import io.moorage.cli.rest.Endpoint;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.control.ControlPlane.ManagedNode;
@@ -22,7 +25,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -32,7 +34,7 @@ import java.util.stream.Stream;
  * @param directory directory of the local cluster; null for a remote one
  * @param status Ready, Degraded, Unavailable or Stopped
  * @param reason why the status is not Ready, or ""
- * @param apiServer null for a remote cluster
+ * @param apiServers empty for a remote cluster
  * @param supervisor null for a remote cluster
  * @param volumes as the API describes them
  */
@@ -43,7 +45,7 @@ record ClusterReport(
         String reason,
         String rebalancing,
         List<ProcessReport> nodes,
-        ProcessReport apiServer,
+        List<ProcessReport> apiServers,
         ProcessReport supervisor,
         List<JsonNode> volumes) {
 
@@ -54,7 +56,7 @@ record ClusterReport(
      * A process of the cluster.
      *
      * @param pid null if the process is not running, or is on another machine
-     * @param state what a storage node reports (Ready, Full, Stopping, Unreachable); otherwise running or stopped
+     * @param state what a storage node reports (Ready, Full, Stopping, Unreachable); otherwise running, starting or stopped
      * @param node the storage node's report; missing if there is none
      */
     record ProcessReport(String name, Long pid, String state, String address, JsonNode node) {
@@ -156,7 +158,7 @@ record ClusterReport(
                 reason,
                 health.path("rebalancing").asText(),
                 nodes,
-                process(cluster, cluster.apiServer(), MissingNode.getInstance()),
+                apiServers(cluster),
                 process(cluster, cluster.supervisor(), MissingNode.getInstance()),
                 list(health.path("volumes")));
     }
@@ -179,9 +181,32 @@ record ClusterReport(
                 health.path("reason").asText(),
                 health.path("rebalancing").asText(),
                 nodes,
-                null,
+                List.of(),
                 null,
                 list(health.path("volumes")));
+    }
+
+    private static List<ProcessReport> apiServers(LocalCluster cluster) throws IOException {
+        // The first one has been asked for the health of the cluster already.
+        List<ProcessReport> servers =
+                new ArrayList<>(List.of(process(cluster, cluster.apiServer(), MissingNode.getInstance())));
+        int count = cluster.supervisor().isRunning() ? new LocalClusterClient(cluster).apiServers() : 1;
+        for (int ordinal = 1; ordinal < count; ordinal++) {
+            ManagedProcess server = cluster.apiServer(ordinal);
+            String state = server.isRunning() && isReady(cluster.api(server)) ? "running" : "starting";
+            servers.add(process(cluster, server, JSON.createObjectNode().put("state", state)));
+        }
+        return servers;
+    }
+
+    private static boolean isReady(Endpoint server) {
+        try {
+            new ApiClient(server, Duration.ZERO, "")
+                    .send(ApiRequest.of("GET", "/storage/health/ready").maxSilence(NODE_TIMEOUT));
+            return true;
+        } catch (Failure e) {
+            return false;
+        }
     }
 
     private static JsonNode health(ApiClient api) {
@@ -241,7 +266,7 @@ record ClusterReport(
     /** Whether every process runs, and every replica of every volume is present and up to date. */
     boolean isComplete() {
         return status.equals("Ready")
-                && otherProcesses().stream().allMatch(process -> process.pid() != null)
+                && otherProcesses().stream().allMatch(process -> process.state().equals("running"))
                 && nodes.stream().allMatch(node -> node.state().equals("Ready") && node.missingExtents() == 0)
                 && volumes.stream()
                         .allMatch(volume ->
@@ -250,7 +275,7 @@ record ClusterReport(
 
     /** The local processes other than storage nodes. */
     List<ProcessReport> otherProcesses() {
-        return Stream.of(apiServer, supervisor).filter(Objects::nonNull).toList();
+        return Stream.concat(apiServers.stream(), Stream.ofNullable(supervisor)).toList();
     }
 
     Map<String, Object> json() {
@@ -261,7 +286,8 @@ record ClusterReport(
         json.put("reason", reason);
         json.put("rebalancing", rebalancing);
         json.put("nodes", nodes.stream().map(ProcessReport::json).toList());
-        json.put("apiServer", apiServer == null ? null : apiServer.json());
+        json.put("apiServer", apiServers.isEmpty() ? null : apiServers.get(0).json());
+        json.put("apiServers", apiServers.stream().map(ProcessReport::json).toList());
         json.put("supervisor", supervisor == null ? null : supervisor.json());
         json.put("volumes", volumes);
         return json;
