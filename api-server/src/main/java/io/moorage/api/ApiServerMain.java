@@ -10,6 +10,7 @@ import io.moorage.api.kubernetes.KubernetesUsers;
 import io.moorage.api.security.AuditLog;
 import io.moorage.client.MoorageClient;
 import io.moorage.protocol.BuildVersion;
+import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.netty.util.ResourceLeakDetector;
@@ -26,11 +27,6 @@ public final class ApiServerMain {
     private static final int EXIT_USAGE = 64;
     private static final int EXIT_PORT = 69;
     private static final int EXIT_SOFTWARE = 70;
-    /**
-     * gRPC logs a stack trace for every host name that does not resolve. The reference is kept because java.util.logging refers to
-     * loggers weakly, and would lose the level.
-     */
-    private static final java.util.logging.Logger GRPC_LOG = java.util.logging.Logger.getLogger("io.grpc");
 
     private ApiServerMain() {}
 
@@ -46,7 +42,7 @@ public final class ApiServerMain {
             // They log a stack trace at every failed connection to Kubernetes, which ClusterWatch logs in one line.
             quiet("io.fabric8.kubernetes.client.informers.impl.cache.Reflector");
             quiet("io.fabric8.kubernetes.client.dsl.internal.AbstractWatchManager");
-            GRPC_LOG.setLevel(java.util.logging.Level.SEVERE);
+            NodeConnections.hideResolverWarnings();
             // Records stack traces for one buffer in a hundred, which only tests need.
             ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
             org.slf4j.Logger log = LoggerFactory.getLogger(ApiServerMain.class);

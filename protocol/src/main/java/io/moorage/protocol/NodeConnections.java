@@ -2,13 +2,25 @@ package io.moorage.protocol;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /** What all gRPC connections to storage nodes have in common, so that a pod that restarts with another address is found soon. */
 public final class NodeConnections {
     /** The former address of a pod does not answer at all. */
     public static final int CONNECT_TIMEOUT_MS = 3000;
 
+    /** Of gRPC and of its copy in Ratis. java.util.logging forgets the level of a logger without a strong reference. */
+    private static final List<Logger> GRPC_LOGS =
+            List.of(Logger.getLogger("io.grpc"), Logger.getLogger("org.apache.ratis.thirdparty.io.grpc"));
+
     private NodeConnections() {}
+
+    /** Stops gRPC from logging a stack trace at each attempt to resolve the name of a pod that is away. */
+    public static void hideResolverWarnings() {
+        GRPC_LOGS.forEach(log -> log.setLevel(Level.SEVERE));
+    }
 
     /**
      * Reconnects at once if a connection is down. gRPC itself waits for up to 2 min after a node was away for long

@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the node's periodic jobs on four threads. {@link #start} lists them. A job that fails is logged and runs again at its next
+ * Runs the node's periodic jobs on six threads. {@link #start} lists them. A job that fails is logged and runs again at its next
  * turn; it never overlaps with itself.
  */
 final class Housekeeping implements AutoCloseable {
@@ -48,13 +48,14 @@ final class Housekeeping implements AutoCloseable {
         this.space = space;
         this.checkpoints = checkpoints;
         this.config = config;
-        this.scheduler = new ScheduledThreadPoolExecutor(4, DaemonThreads.named("housekeeping"));
+        this.scheduler = new ScheduledThreadPoolExecutor(6, DaemonThreads.named("housekeeping"));
     }
 
     void start() {
         everyMillis(LeaderWatch.PERIOD_MS, "watching leaders", raft.leaderWatch()::run);
         everyMillis(1000, "checking free space and failed replicas", this::checkReplicas);
         everyMillis(1000, "reconnecting to other nodes", peers::reconnect);
+        everyMillis(1000, "looking up the addresses of other nodes", raft::checkPeerAddresses);
         everyMillis(1000, "downloading missing extents", this::repair);
         everyMillis(5000, "freeing extents", this::freeExtents);
         everyMillis(5000, "checking for superseded groups", raft::checkSupersession);

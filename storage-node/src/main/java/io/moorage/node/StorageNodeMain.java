@@ -4,6 +4,7 @@ import io.moorage.node.config.NodeConfig;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.ratis.RatisSettings;
 import io.moorage.protocol.BuildVersion;
+import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.config.ConfigException;
 import io.netty.util.ResourceLeakDetector;
 import java.io.IOException;
@@ -39,6 +40,7 @@ public final class StorageNodeMain {
             NodeConfig config = NodeConfig.load(arguments.length == 0 ? null : Path.of(arguments[0]), System.getenv());
             LOG.info("Moorage storage node {}, Java {}: {}", BuildVersion.CURRENT, Runtime.version(), config);
             disableLeakDetection();
+            NodeConnections.hideResolverWarnings();
             // The metrics server has two threads. Without a limit, clients that send half a request would keep them.
             System.setProperty("sun.net.httpserver.maxReqTime", "10");
             StorageNode node = StorageNode.start(config);

@@ -108,7 +108,14 @@ public final class GroupSnapshot {
     /** Whether the replica on a node reaches a level; false if there is none, or the node does not answer. */
     public boolean is(ReplicaHealth level, String nodeId) {
         ReplicaInfo replica = replicas.get(nodeId);
-        return replica != null && level.isReachedBy(replica, lag(replica));
+        return replica != null && level.isReachedBy(replica, isCutOff(nodeId) ? Long.MAX_VALUE : lag(replica));
+    }
+
+    /** Whether the leader gets no answers from a member. In a group with few writes, its lag would not show that. */
+    private boolean isCutOff(String nodeId) {
+        return description.getFollowersList().stream()
+                .anyMatch(
+                        follower -> follower.getSilent() && follower.getNodeId().equals(nodeId));
     }
 
     /** Whether the replicas of all members reach a level. */
@@ -215,7 +222,7 @@ public final class GroupSnapshot {
         return memberIds().stream()
                 .filter(member -> !is(ReplicaHealth.UP_TO_DATE, member))
                 .findFirst()
-                .map(member -> "its replica on " + member + " " + problemOf(replicas.get(member)));
+                .map(member -> "its replica on " + member + " " + problemOf(member));
     }
 
     /**
@@ -240,12 +247,13 @@ public final class GroupSnapshot {
                 .count();
     }
 
-    private String problemOf(ReplicaInfo replica) {
+    private String problemOf(String nodeId) {
+        ReplicaInfo replica = replicas.get(nodeId);
         if (replica == null) {
             return "does not answer";
         }
         if (ReplicaHealth.COMPLETE.isReachedBy(replica, 0)) {
-            return "is " + lag(replica) + " log entries behind";
+            return isCutOff(nodeId) ? "is not reachable for the leader" : "is " + lag(replica) + " log entries behind";
         }
         return "is not complete yet" + (replica.getReason().isEmpty() ? "" : ": " + replica.getReason());
     }

@@ -16,7 +16,7 @@ import io.moorage.protocol.v1.ReplicaState;
  *   UP_TO_DATE  READY                 none             at most 1000     the cluster is reported as degraded
  * </pre>
  *
- * <p>A replica whose node does not answer reaches no level.
+ * <p>A replica whose node does not answer reaches no level. One that is cut off from its leader has unlimited lag.
  */
 public enum ReplicaHealth {
     VOTING(false, Long.MAX_VALUE),

@@ -2,6 +2,7 @@ package io.moorage.client.transfer;
 
 import com.google.common.io.CountingOutputStream;
 import com.google.protobuf.ByteString;
+import io.grpc.ConnectivityState;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
@@ -27,6 +28,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reads one entry: from the response that brought its metadata if the content came along, else from extents.
@@ -161,7 +164,12 @@ public final class ContentReader implements EntryReader {
         List<Member> members = new ArrayList<>(
                 directory.route(group).map(GroupDirectory.Route::members).orElse(List.of()));
         Collections.rotate(members, ThreadLocalRandom.current().nextInt(Math.max(1, members.size())));
-        return members;
+        // Connecting to a machine that is gone takes seconds to fail, so connected replicas come first.
+        Map<Boolean, List<Member>> byIsConnected = members.stream()
+                .collect(Collectors.partitioningBy(
+                        member -> channels.bulk(member.getServiceAddress()).getState(true) == ConnectivityState.READY));
+        return Stream.concat(byIsConnected.get(true).stream(), byIsConnected.get(false).stream())
+                .toList();
     }
 
     /** Starts the next call. The caller has taken memory for one piece; takes more if there is plenty. */

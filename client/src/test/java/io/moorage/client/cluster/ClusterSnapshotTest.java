@@ -3,6 +3,7 @@ package io.moorage.client.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.FollowerProgress;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.NodeState;
@@ -57,6 +58,16 @@ class ClusterSnapshotTest {
         assertThat(groupOf(5, replica(), replica()).canLoseMember()).isFalse();
         assertThat(groupOf(1).canLoseMember()).isTrue();
         assertThat(group(replica(), replica()).canLoseMember()).isFalse();
+    }
+
+    @Test
+    void followerThatIsCutOffFromItsLeaderIsNotHealthyAlthoughItHasNoLag() {
+        GroupSnapshot group = group(
+                leader().addFollowers(
+                                FollowerProgress.newBuilder().setNodeId("n1.x").setSilent(true)),
+                replica());
+        assertThat(group.is(ReplicaHealth.HEALTHY, "n1.x")).isFalse();
+        assertThat(group.problem(2)).contains("its replica on n1.x is not reachable for the leader");
     }
 
     /** A leader and some followers of a group with so many members. The others do not answer. */

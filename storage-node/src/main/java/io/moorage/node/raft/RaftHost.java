@@ -12,6 +12,7 @@ import io.moorage.node.raft.log.LogReader;
 import io.moorage.node.raft.membership.GroupMembership;
 import io.moorage.node.raft.membership.MajorityCheck;
 import io.moorage.node.raft.membership.StoppedReplicas;
+import io.moorage.node.raft.ratis.PeerAddressWatch;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.raft.ratis.RatisSettings;
 import io.moorage.node.raft.recovery.QuorumLossRecovery;
@@ -20,6 +21,7 @@ import io.moorage.node.raft.recovery.SupersessionCheck;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.replica.StateDirectory;
+import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.rpc.PeerClient.PreVote;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -31,8 +33,10 @@ import io.moorage.protocol.v1.Result;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -72,6 +76,7 @@ public final class RaftHost implements AutoCloseable {
     private final SupersessionCheck supersession;
     private final FormatUpgrade formatUpgrade;
     private final LeaderWatch leaderWatch;
+    private final PeerAddressWatch peerAddresses;
 
     /** @param identity certificate of this node; null without TLS */
     public RaftHost(NodeConfig config, StorageDirectory directory, ReplicaResources resources, TlsIdentity identity)
@@ -92,6 +97,7 @@ public final class RaftHost implements AutoCloseable {
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .build();
         this.client = new RatisClient(server);
+        this.peerAddresses = new PeerAddressWatch(server);
         groups.connect(client);
         this.stopped = new StoppedReplicas(client, groups, inspection, damaged);
         this.membership = new GroupMembership(
@@ -140,6 +146,20 @@ public final class RaftHost implements AutoCloseable {
 
     public QuorumLossRecovery recovery() {
         return recovery;
+    }
+
+    /** Reconnects to the members that have a new IP address. Blocks; for one thread at a time. */
+    public void checkPeerAddresses() {
+        Set<RaftPeer> peers = new HashSet<>();
+        for (UUID group : groups.ids()) {
+            try {
+                peers.addAll(groups.division(group).getRaftConf().getAllPeers());
+            } catch (CallException e) {
+                LOG.debug("group {} is being opened or removed", group);
+            }
+        }
+        peers.remove(server.getPeer());
+        peerAddresses.run(peers);
     }
 
     public LeaderWatch leaderWatch() {

@@ -57,6 +57,7 @@ final class GroupStateMachine extends BaseStateMachine {
     /** Position of the latest snapshot. */
     private volatile TermIndex snapshot = TermIndex.INITIAL_VALUE;
 
+    private volatile long nextSlownessWarningNanos = System.nanoTime();
     private final ReplayTimer replay = new ReplayTimer();
 
     GroupStateMachine(LocalGroups groups, Replica replica) {
@@ -269,7 +270,11 @@ final class GroupStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyFollowerSlowness(RaftProtos.RoleInfoProto leaderInfo, RaftPeer slowFollower) {
-        LOG.warn("{}: follower {} does not keep up", getGroupId(), slowFollower.getId());
+        // Ratis calls this at each attempt to reach the follower.
+        if (System.nanoTime() - nextSlownessWarningNanos >= 0) {
+            nextSlownessWarningNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+            LOG.warn("{}: follower {} has not answered for a minute or more", getGroupId(), slowFollower.getId());
+        }
     }
 
     @Override

@@ -15,8 +15,10 @@ import io.moorage.protocol.v1.Role;
 import io.moorage.protocol.v1.Volume;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.apache.ratis.proto.RaftProtos;
@@ -159,15 +161,20 @@ public record ReplicaStatus(
     }
 
     private static List<FollowerProgress> followers(RaftServer.Division division) {
+        long limitMs = 3L * division.properties().minRpcTimeoutMs();
+        Map<String, Long> commitIndexes = new HashMap<>();
+        division.getCommitInfos()
+                .forEach(commit ->
+                        commitIndexes.put(commit.getServer().getId().toStringUtf8(), commit.getCommitIndex()));
         List<FollowerProgress> followers = new ArrayList<>();
-        for (RaftProtos.CommitInfoProto commit : division.getCommitInfos()) {
-            String id = commit.getServer().getId().toStringUtf8();
-            if (!id.equals(division.getId().toString())) {
-                followers.add(FollowerProgress.newBuilder()
-                        .setNodeId(id)
-                        .setMatchIndex(Math.max(0, commit.getCommitIndex()))
-                        .build());
-            }
+        for (RaftProtos.ServerRpcProto follower :
+                division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList()) {
+            String id = follower.getId().getId().toStringUtf8();
+            followers.add(FollowerProgress.newBuilder()
+                    .setNodeId(id)
+                    .setMatchIndex(Math.max(0, commitIndexes.getOrDefault(id, 0L)))
+                    .setSilent(follower.getLastRpcElapsedTimeMs() > limitMs)
+                    .build());
         }
         return followers;
     }

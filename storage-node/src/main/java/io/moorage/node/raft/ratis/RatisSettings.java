@@ -88,6 +88,9 @@ public final class RatisSettings {
         // Eight requests of the maximum size fit the follower's log queue (64 MB). A full queue blocks all readers of
         // the log.
         GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(p, 8);
+        // Back-off towards a follower that is down, as pairs of pause and attempts. By default a follower that has
+        // restarted waits up to 7.5 s for the leader's next attempt, and its group cannot spare a member meanwhile.
+        RaftServerConfigKeys.Log.Appender.setRetryPolicy(p, "1ms,10, 500ms,1200, 2s," + Integer.MAX_VALUE);
     }
 
     private static void elections(RaftProperties p, NodeConfig config) {
