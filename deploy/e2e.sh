@@ -1,112 +1,21 @@
 #!/usr/bin/env bash
 # End-to-end test on a real Kubernetes. Installs the chart, creates a cluster of three nodes and a volume, and stores a
-# real tree while it kills leaders, loses a disk, scales to five nodes and back, updates under load, takes a snapshot
-# and grows disks. It also kills the operator in the middle of most steps, deletes volumes with both policies, upgrades
-# and uninstalls. After each step it compares every acknowledged byte.
+# real tree while it kills nodes, drains machines, loses and fills disks, scales to five nodes and back, updates under
+# load, takes a snapshot and grows disks. It also kills the operator in the middle of most steps, deletes volumes with
+# both policies, upgrades and uninstalls. After each step it compares every acknowledged byte.
 #
 #   E2E_IMAGE=docker.io/library/moorage:dev deploy/e2e.sh
 #
-# Uses the Kubernetes of KUBECONFIG, which needs a default StorageClass and room for six small pods. Needs kubectl and
-# helm.
-#   E2E_IMAGE          image of the operator and the clusters; the Kubernetes nodes must have it or be able to pull it (required)
+# e2e/common.sh says what it needs, and has more settings.
+#   E2E_FORMER_IMAGE   if set, e2e/upgrade.sh runs first
 #   E2E_NEXT_IMAGE     image for the rolling update; by default only configuration and resources change
-#   E2E_PULL_POLICY    imagePullPolicy of all pods; IfNotPresent
-#   E2E_CLIENT_IMAGE   image with sh, curl, tar and sha256sum; curlimages/curl:8.16.0
 #   E2E_TREE           directory to store; docs, charts and sources of this checkout
 #   E2E_BULK_MIB       MiB of random data to store beside the tree; 192 (docs/performance.md: 1024)
 #   E2E_VOLUMES        volumes to create at once; 50 (docs/performance.md: 500)
-#   E2E_DEFINITIONS    true: replace the custom resource definitions, which all namespaces share, by those of this checkout;
-#                      false: use the installed ones; true
-#   E2E_PATIENCE       time limit of a change to the cluster, in seconds; 300
-#   E2E_KEEP           1: delete nothing at the end
 set -euo pipefail
 home=$(cd "$(dirname "$0")/.." && pwd)
-: "${E2E_IMAGE:?set it to the image to test, such as docker.io/library/moorage:dev}"
-pull=${E2E_PULL_POLICY:-IfNotPresent} client_image=${E2E_CLIENT_IMAGE:-docker.io/curlimages/curl:8.16.0}
-patience=${E2E_PATIENCE:-300}
-id=e2e-$(date +%H%M%S) system=$id-system namespace=$id release=moorage
-work=$(mktemp -d)
-repository=${E2E_IMAGE%:*} tag=${E2E_IMAGE##*:}
-
-# --- output ------------------------------------------------------------------------------------------------------------------
-title="" began=$SECONDS times=()
-finish_step() { [ -z "$title" ] || { times+=("$(printf '%5d s  %s' $((SECONDS - began)) "$title")"); printf '   done in %d s\n' $((SECONDS - began)); }; }
-step() { finish_step; title=$1 began=$SECONDS; printf '\n== %s\n' "$title"; }
-say() { printf '   %s\n' "$*"; }
-numbers=()
-number() { numbers+=("$*"); say "$*"; }
-die() { printf 'FAILED: %s\n' "$*" >&2; exit 1; }
-
-k() { kubectl --namespace "$namespace" "$@"; }
-get() { k get "$1" --output "jsonpath=$2"; }
-condition() { get "$1" "{.status.conditions[?(@.type=='$2')].status}"; }
-
-diagnose() { # state, events and logs for those who have only this output
-  echo; echo "the step that failed: $title"
-  k get storageclusters,volumes,snapshots,pods,persistentvolumeclaims --output wide
-  k get storageclusters,volumes,snapshots --output 'jsonpath={range .items[*]}{.kind}/{.metadata.name}{"\n"}{range .status.conditions[*]}  {.type}={.status} {.reason}: {.message}{"\n"}{end}{end}'
-  k get events --sort-by .lastTimestamp | tail -n 40
-  kubectl --namespace "$system" logs --selector app.kubernetes.io/component=operator --tail 40 --prefix
-  k get pods --output name | grep -v client | while read -r pod; do echo "--- $pod"; k logs "$pod" --tail 15; done
-}
-finish() {
-  code=$?
-  trap - EXIT
-  set +e
-  [ "$code" = 0 ] || diagnose >&2
-  # shellcheck disable=SC2046
-  kill $(jobs -p) 2>/dev/null
-  if [ -z "${E2E_KEEP:-}" ]; then
-    helm uninstall "$release" --namespace "$system" >/dev/null 2>&1
-    kubectl delete namespace "$namespace" "$system" --wait=false >/dev/null 2>&1
-    kubectl delete clusterrolebinding "$id" >/dev/null 2>&1
-  fi
-  rm -rf "$work"
-  [ "$code" = 0 ] && echo "all steps passed"
-  exit "$code"
-}
-trap finish EXIT
-
-# --- conditions and assertions ----------------------------------------------------------------------------------------------------
-wait_for() { # SECONDS WHAT COMMAND...
-  local limit=$((SECONDS + $1)) what=$2; shift 2
-  until "$@" >"$work/wait" 2>&1; do
-    [ $SECONDS -lt $limit ] || die "timeout: $what; last output: $(tail -n 3 "$work/wait")"
-    sleep 1
-  done
-}
-is() { # ACTUAL EXPECTED
-  [ "$1" = "$2" ] || { echo "is '$1', expected '$2'"; return 1; }
-}
-equal() { is "$2" "$3" >"$work/equal" || die "$1: $(cat "$work/equal")"; }
-holds() { is "$(condition "$1" "$2")" True; }
-
-settled() { # NODES: all nodes and replicas are ready, every group has a leader, and the operator changes nothing
-  is "$(get storagecluster/main '{.status.observedGeneration}')" "$(get storagecluster/main '{.metadata.generation}')" &&
-    is "$(get storagecluster/main '{.status.readyNodes}')" "$1" &&
-    is "$(get storagecluster/main '{.status.nodes[*].name}' | wc -w)" "$1" &&
-    holds storagecluster/main Ready &&
-    is "$(condition storagecluster/main Progressing)" False &&
-    is "$(get storagecluster/main '{range .status.groups[*]}{.replicas}{"="}{.readyReplicas}{"\n"}{end}' | awk -F= '$1 != $2' | wc -l)" 0 &&
-    is "$(get storagecluster/main '{range .status.groups[*]}{.id}{"="}{.leader}{"\n"}{end}' | grep -c '=$')" 0
-}
-volume_complete() { # NAME REPLICAS
-  holds "volume/$1" Ready && is "$(get "volume/$1" '{.status.readyReplicas}')" "$2" && [ -n "$(get "volume/$1" '{.status.leader}')" ]
-}
-leaders_even() { # the numbers of leaders per node differ by at most one
-  get storagecluster/main '{range .status.nodes[*]}{.leaders}{"\n"}{end}' |
-    awk 'NR == 1 { min = max = $1 } { if ($1 < min) min = $1; if ($1 > max) max = $1 } END { print "leaders from " min + 0 " to " max + 0; exit NR == 0 || max - min > 1 }'
-}
-uids() { k get pods --selector app.kubernetes.io/component=storage-node --output 'jsonpath={range .items[*]}{.metadata.name}={.metadata.uid}{"\n"}{end}' | sort; }
-restarts() { k get pods --selector app.kubernetes.io/component=storage-node --output 'jsonpath={.items[*].status.containerStatuses[*].restartCount}'; }
-
-kill_operator() { # kills the leading operator without a grace period
-  local holder
-  holder=$(kubectl --namespace "$system" get lease "$release" --output 'jsonpath={.spec.holderIdentity}')
-  [ -n "$holder" ] || die "no operator leads"
-  say "killing operator $holder"
-  kubectl --namespace "$system" delete pod "$holder" --grace-period 0 --force >/dev/null 2>&1
-}
+# shellcheck source=deploy/e2e/common.sh
+. "$home/deploy/e2e/common.sh"
 
 leader_metrics() { # metrics of the leading operator, for a token that may read them
   local holder address
@@ -119,62 +28,18 @@ reconciles() { # number of reconciliations of StorageClusters, and their total s
   leader_metrics | awk '/^operator_sdk_controllers_execution_reconcile_seconds_(count|sum)/ && /storagecluster/ { if (/_count/) n += $NF; else s += $NF } END { print n + 0, s + 0 }'
 }
 
-# --- the client ---------------------------------------------------------------------------------------------------------------
-client() { k exec client --container client -- sh /e2e/client.sh "$@"; }
-in_client() { k exec client --container client -- sh -c "$1"; }
-verify() { client verify photos /work/ledger || die "a stored file is missing or has other content"; }
-acknowledged() { in_client "cat $1 2>/dev/null | wc -l"; }
-
-cluster() { # the StorageCluster at the beginning
-  cat <<YAML
-apiVersion: moorage.io/v1beta1
-kind: StorageCluster
-metadata:
-  name: main
-spec:
-  nodes: 3
-  groups:
-    - replicas: 3
-      count: 4
-  imagePullPolicy: $pull
-  storage:
-    size: 1Gi
-    whenScaled: Delete
-  selfHealing:
-    replaceAfter: 2m
-  resources:
-    requests: {cpu: 20m, memory: 512Mi}
-    limits: {memory: 768Mi}
-  api:
-    replicas: 2
-    resources:
-      requests: {cpu: 20m, memory: 256Mi}
-      limits: {memory: 512Mi}
-YAML
-}
-volume() { # NAME DELETION-POLICY
-  printf 'apiVersion: moorage.io/v1beta1\nkind: Volume\nmetadata:\n  name: %s\nspec:\n  clusterRef:\n    name: main\n  replicas: 3\n  deletionPolicy: %s\n---\n' "$1" "$2"
-}
-# Restricts the operator to the namespace of this test, so that it does not take over other clusters on this Kubernetes.
-install() { # MORE-HELM-ARGUMENTS...
-  helm upgrade --install "$release" "$home/charts/moorage" --namespace "$system" --create-namespace \
-    --set "watchNamespaces={$namespace}" --set definitions.apply="${E2E_DEFINITIONS:-true}" \
-    --set image.repository="$repository",image.tag="$tag",image.pullPolicy="$pull" \
-    --set operator.logFormat=text,operator.resources.requests.cpu=20m,operator.resources.requests.memory=256Mi --wait --timeout "${patience}s" "$@" >/dev/null
-}
+if [ -n "${E2E_FORMER_IMAGE:-}" ]; then "$home/deploy/e2e/upgrade.sh"; fi
 
 # ------------------------------------------------------------------------------------------------------------------------------
 step "install the operator with two replicas and check its permissions"
-kubectl create namespace "$system" >/dev/null
-kubectl create namespace "$namespace" >/dev/null
-kubectl label namespace "$system" "$namespace" pod-security.kubernetes.io/enforce=restricted >/dev/null
+create_namespaces
 kubectl create clusterrolebinding "$id" --clusterrole system:monitoring --serviceaccount "$namespace:default" >/dev/null
 install
 helm test "$release" --namespace "$system" --logs --timeout 3m | grep -E '^(ok|FAILED)' | sed 's/^/   /'
 equal "ready replicas of the operator" "$(kubectl --namespace "$system" get deployment "$release" --output 'jsonpath={.status.readyReplicas}')" 2
 may() { kubectl --namespace "$namespace" auth can-i "$@" --as "system:serviceaccount:$system:$release" 2>/dev/null || true; }
 equal "may the operator patch StatefulSets" "$(may patch statefulsets.apps)" yes
-for denied in "* *" "create pods" "create pods/exec" "escalate roles" "bind roles" "impersonate users" "get namespaces" "patch nodes" \
+for denied in "* *" "create pods" "create pods/exec" "escalate roles" "bind roles" "impersonate users" "patch namespaces" "get namespaces --namespace default" "patch nodes" \
   "patch customresourcedefinitions" "create clusterroles" "get secrets --namespace $system" "patch statefulsets.apps --namespace default"; do
   read -ra words <<<"$denied"
   equal "may the operator $denied" "$(may "${words[@]}")" no
@@ -188,7 +53,6 @@ volume early Delete | k apply --filename - >/dev/null
 early() { is "$(condition volume/early Ready)" False && [ -n "$(get volume/early "{.status.conditions[?(@.type=='Ready')].message}")" ]; }
 wait_for 30 "the volume's condition says that there is no cluster" early
 say "$(get volume/early "{.status.conditions[?(@.type=='Ready')].reason}: {.status.conditions[?(@.type=='Ready')].message}")"
-event() { k get events --field-selector "involvedObject.kind=$1,involvedObject.name=$2,type=$3${4:+,reason=$4}" --output name | grep -q .; }
 wait_for 30 "an event about it" event Volume early Warning
 
 step "create a cluster of three nodes; the waiting volume becomes Ready"
@@ -202,7 +66,7 @@ for object in service/main-nodes service/main-api service/main-admin service/mai
 done
 as_api_server() { k patch storagecluster/main --dry-run=server --type merge --patch "$1" --as "system:serviceaccount:$namespace:main-api"; }
 as_api_server '{"spec":{"nodes":4}}' >/dev/null || die "API servers cannot scale their StorageCluster"
-for forbidden in '{"spec":{"image":"other"}}' '{"spec":{"config":{"raft.election-timeout":"9s"}}}' '{"metadata":{"finalizers":null}}'; do
+for forbidden in '{"spec":{"image":"other"}}' '{"spec":{"config":{"raft.election-timeout":"9s"}}}' '{"metadata":{"finalizers":["example.org/held"]}}'; do
   if as_api_server "$forbidden" >"$work/refused" 2>&1 || ! grep -q "API servers may" "$work/refused"; then
     die "the admission policy does not refuse API servers $forbidden: $(cat "$work/refused")"
   fi
@@ -218,49 +82,7 @@ wait_for 60 "the volume is Ready" volume_complete photos 3
 say "leader $(get volume/photos '{.status.leader}'), $(get volume/photos '{.status.endpoints.rest}')"
 
 step "start a client pod"
-k create configmap client --from-file "$home/deploy/e2e/client.sh" >/dev/null
-k apply --filename - >/dev/null <<YAML
-apiVersion: moorage.io/v1beta1
-kind: StorageUser
-metadata:
-  name: client
-spec:
-  clusterRef:
-    name: main
-  grants:
-    - volume: '*'
-      access: ReadWrite
-YAML
-trusted() { k get secret client --output 'go-template={{index .data "ca.crt" | base64decode}}' | grep CERTIFICATE; }
-wait_for 60 "the client has keys and the CA" trusted
-k apply --filename - >/dev/null <<YAML
-apiVersion: v1
-kind: Pod
-metadata:
-  name: client
-spec:
-  securityContext: {runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
-  enableServiceLinks: false
-  automountServiceAccountToken: false
-  terminationGracePeriodSeconds: 1
-  containers:
-    - name: client
-      image: $client_image
-      imagePullPolicy: $pull
-      command: [sh, -c, "trap 'exit 0' TERM; while :; do sleep 1; done"]
-      env:
-        - {name: API, value: "https://main-api:8000"}
-      securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-      volumeMounts:
-        - {name: script, mountPath: /e2e}
-        - {name: work, mountPath: /work}
-        - {name: credentials, mountPath: /credentials, readOnly: true}
-  volumes:
-    - {name: script, configMap: {name: client}}
-    - {name: work, emptyDir: {}}
-    - {name: credentials, secret: {secretName: client}}
-YAML
-k wait pod/client --for condition=Ready --timeout "${patience}s" >/dev/null
+start_client
 if [ -n "${E2E_TREE:-}" ]; then tree=("$E2E_TREE" .); else tree=("$home" docs charts deploy crds/src client/src operator/src); fi
 tar --create --directory "${tree[0]}" --exclude '*[^A-Za-z0-9._/-]*' "${tree[@]:1}" | k exec --stdin client -- sh -c 'mkdir /work/tree && tar -x -f - -C /work/tree --no-same-owner'
 in_client "mkdir /work/bulk; i=0; while [ \$i -lt ${E2E_BULK_MIB:-192} ]; do head -c 33554432 /dev/urandom >/work/bulk/\$i; i=\$((i + 32)); done"
@@ -311,19 +133,39 @@ wait_for 60 "the volume has recovered" volume_complete photos 3
 verify
 
 step "lose a pod and its disk"
-victim=$(get volume/photos '{.status.replicas[0].node}')
-node_id() { get storagecluster/main "{.status.nodes[?(@.name=='$victim')].id}"; }
-was=$(node_id) lost=$SECONDS
-[ -n "$was" ] || die "the status has no id of $victim"
-k delete persistentvolumeclaim "data-$victim" --wait=false >/dev/null
-k delete pod "$victim" --grace-period 0 --force >/dev/null 2>&1
-kill_operator
-another() { local now; now=$(node_id); [ -n "$now" ] && [ "$now" != "$was" ]; }
-wait_for "$patience" "$victim is a new node" another
-wait_for "$patience" "the cluster has recovered" settled 3
+lost=$SECONDS
+lose_disk "$(get volume/photos '{.status.replicas[0].node}')"
 wait_for "$patience" "the volume has recovered" volume_complete photos 3
-equal "members of groups that are the former $victim" "$(get storagecluster/main '{.status.groups[*].members[*].nodeId}' | tr ' ' '\n' | grep -cx "$was" || true)" 0
 number "full redundancy $((SECONDS - lost)) s after the loss of a disk with ${E2E_BULK_MIB:-192} MiB and the tree"
+verify
+
+step "kill all storage nodes at once"
+start_load
+during all-killed
+kill_pods main-node-{0,1,2}
+for pod in main-node-{0,1,2}; do wait_for "$patience" "$pod runs again" runs "$pod"; done
+recovered
+more_writes 5
+
+step "while one node is evicted, strong writes succeed and no second node can be evicted"
+during eviction
+wait_for 60 "main-node-0 is evicted" evict main-node-0
+if evict main-node-1 >"$work/refused" 2>&1; then die "two of three storage nodes were evicted"; fi
+grep -q 'disruption budget' "$work/refused" || die "the eviction failed for another reason: $(cat "$work/refused")"
+in_client 'curl --config /tmp/curlrc -fsS -o /dev/null -X PUT -H "X-Consistency: strong" -d abc https://main-api:8000/storage/volumes/photos/files/strong'
+
+step "drain the machines one after the other"
+during drains
+drain main-node-{1,2,0}
+
+step "fill the leader's disk"
+during full-disk
+if can_fill_disks; then fill_disk "$(get volume/photos '{.status.leader}')"; else say "SKIPPED: the disks are larger than their claims"; fi
+
+step "lose a machine with its local disk"
+during lost-machine
+if can_lose_machines; then lose_machine "$(get volume/photos '{.status.leader}')"; else say "SKIPPED: needs E2E_REPLACE_MACHINE"; fi
+stop_load
 verify
 
 step "scale from three nodes to five; replicas and leaders spread"
@@ -338,25 +180,33 @@ wait_for "$patience" "leaders are even" leaders_even
 say "$(leaders_even)"
 verify
 
-step "rolling update under load"
-in_client 'rm -f /work/stop'
-client load photos load/ /work/ledger.load /work/stop >"$work/load" 2>&1 & load=$!
+step "empty a node before its machine is retired"
+change '"maintenance":[{"node":"main-node-4","mode":"Drain"}]'
+k wait storagecluster/main --for 'jsonpath={.status.nodes[?(@.name=="main-node-4")].state}=Drained' --timeout "${patience}s" >/dev/null
+equal "members of groups on main-node-4" "$(get storagecluster/main '{.status.groups[*].members[*].nodeId}' | grep -c main-node-4 || true)" 0
+k delete persistentvolumeclaim data-main-node-4 --wait=false >/dev/null
+drain main-node-4
+change '"maintenance":[]'
+recovered
+
+step "rolling update under load, which also shapes the pods"
+start_load
+during update
 uids >"$work/before"
 patch='"config":{"raft.preserve-log-entries":"2048"},"api":{"resources":{"requests":{"cpu":"25m"}}}'
+patch+=',"podTemplate":{"metadata":{"labels":{"team":"photos"}},"spec":{"containers":[{"name":"storage-node","env":[{"name":"TZ","value":"Europe/Berlin"}]}]}}'
 [ -z "${E2E_NEXT_IMAGE:-}" ] || patch="$patch,\"image\":\"$E2E_NEXT_IMAGE\""
-k patch storagecluster/main --type merge --patch "{\"spec\":{$patch}}" >/dev/null
+change "$patch"
 begun() { ! diff -q "$work/before" <(uids); }
 wait_for "$patience" "the update begins" begun
 kill_operator
 updated() { settled 5 && is "$(get storagecluster/main '{.status.update}')" ''; }
-all_new() { is "$(uids | comm -12 - "$work/before" | wc -l)" 0; }
 wait_for $((3 * patience)) "all pods are new" all_new
 wait_for "$patience" "all nodes are updated" updated
 k rollout status deployment/main-api --timeout "${patience}s" >/dev/null
-in_client 'touch /work/stop'
-wait $load || die "requests failed despite retries: $(cat "$work/load")"
-number "rolling update of five nodes: $(tail -n 1 "$work/load")"
-in_client 'cat /work/ledger.load >>/work/ledger'
+stop_load
+equal "pods with the label of the template" "$(k get pods --selector team=photos --output name | wc -l)" 5
+equal "the environment of the template" "$(on_disk main-node-0 'printenv TZ')" Europe/Berlin
 [ -z "${E2E_NEXT_IMAGE:-}" ] || equal "the image of all nodes" "$(get storagecluster/main '{.status.image}')" "$E2E_NEXT_IMAGE"
 wait_for "$patience" "leaders are even" leaders_even
 verify
@@ -380,6 +230,16 @@ say "$(refused | head -n 1)"
 uids | diff "$work/before" - >&2 || die "pods were removed although the remaining nodes cannot hold the data"
 k patch storagecluster/main --type merge --patch "{\"spec\":{\"nodes\":3,\"groups\":$groups}}" >/dev/null
 wait_for "$patience" "three nodes" settled 3
+
+step "an update with which a node cannot start stops there, and says why"
+uids >"$work/before"
+change '"config":{"raft.election-timeout":"1ms"}'
+explained() { get storagecluster/main '{.status.conditions[*].message}' | grep raft.election-timeout && k get events | grep raft.election-timeout; }
+wait_for "$patience" "a condition and an event name the setting" explained
+equal "pods that were left alone" "$(uids | comm -12 - "$work/before" | wc -l)" 2
+verify
+change '"config":{"raft.election-timeout":null}'
+recovered
 
 step "take a snapshot, overwrite files, read the snapshot"
 k apply --filename - >/dev/null <<YAML
@@ -406,12 +266,12 @@ k delete snapshot before --wait --timeout 60s >/dev/null
 step "grow the disks"
 uids >"$work/before"
 class=$(get persistentvolumeclaim/data-main-node-0 '{.spec.storageClassName}')
-k patch storagecluster/main --type merge --patch '{"spec":{"storage":{"size":"2Gi"}}}' >/dev/null
+k patch storagecluster/main --type merge --patch '{"spec":{"storage":{"size":"3Gi"}}}' >/dev/null
 if [ "$(kubectl get storageclass "$class" --output 'jsonpath={.allowVolumeExpansion}')" = true ]; then
   kill_operator
-  grown() { is "$(k get persistentvolumeclaims --output 'jsonpath={.items[*].spec.resources.requests.storage}')" "2Gi 2Gi 2Gi" &&
-    is "$(get statefulset/main-node '{.spec.volumeClaimTemplates[0].spec.resources.requests.storage}')" 2Gi; }
-  wait_for "$patience" "claims and StatefulSet request 2Gi" grown
+  grown() { is "$(k get persistentvolumeclaims --output 'jsonpath={.items[*].spec.resources.requests.storage}')" "3Gi 3Gi 3Gi" &&
+    is "$(get statefulset/main-node '{.spec.volumeClaimTemplates[0].spec.resources.requests.storage}')" 3Gi; }
+  wait_for "$patience" "claims and StatefulSet request 3Gi" grown
   uids | diff "$work/before" - >&2 || die "pods were replaced to grow their disks"
 else
   wait_for 60 "a condition says that the class cannot grow" event StorageCluster main Warning
@@ -512,8 +372,7 @@ verify
 step "a namespace is deleted within a minute, although the operator was uninstalled a second before"
 helm uninstall "$release" --namespace "$system" --wait >/dev/null
 made=$SECONDS
-kubectl delete namespace "$namespace" --timeout 90s >/dev/null
+kubectl delete namespace "$namespace" --timeout 60s >/dev/null
 number "the namespace was deleted in $((SECONDS - made)) s"
 
-finish_step
-printf '\n'; printf '%s\n' "${times[@]}" "" "${numbers[@]}"
+summary

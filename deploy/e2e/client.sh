@@ -1,8 +1,8 @@
 #!/bin/sh
 # Client of the end-to-end test: writes files, records acknowledged ones in a ledger, and compares later reads with it.
-# Runs in a pod of the cluster's namespace. Needs POSIX sh, curl and sha256sum.
+# Runs in a pod of the cluster's namespace. Needs POSIX sh, curl, awk, shuf and sha256sum.
 #   client.sh put VOLUME DIRECTORY PREFIX LEDGER     stores every file of a directory
-#   client.sh load VOLUME PREFIX LEDGER STOP         stores small files until the file STOP exists
+#   client.sh load VOLUME PREFIX LEDGER STOP         writes and reads steadily until the file STOP exists
 #   client.sh rewrite VOLUME LEDGER COUNT NEW        overwrites the first COUNT keys; writes the new ledger to NEW
 #   client.sh verify VOLUME LEDGER [VERSION]         reads every key of a ledger, optionally as of a version
 # Signs in with the Secret of a StorageUser, which is mounted at /credentials.
@@ -28,7 +28,47 @@ put() { # volume key file
 }
 digest() { sha256sum "$1" | cut -d' ' -f1; }
 
-failures=0 retries=0 count=0 longest=0
+centiseconds() { read -r now _ </proc/uptime; now=${now%.*}${now#*.}; } # sets $now
+
+# Repeats a request of the steady load until it succeeds, and appends to /work/gaps: the content of /work/event, the kind
+# of request, the centiseconds since the last success, and the retries. Fails after five minutes.
+request() { # kind curl-arguments...
+  kind=$1 tries=0; shift
+  while :; do
+    status=$(curl --config /tmp/curlrc -s -o "/tmp/$kind" -w '%{http_code}' --connect-timeout 1 --max-time 20 "$@") || status="curl-$?"
+    centiseconds
+    case $status in 20?) break ;; esac
+    echo "$(date +%T) $kind $*: $status $(case $status in [45]??) head -c 400 "/tmp/$kind" ;; esac)" >&2
+    case $status in 408 | 429) ;; 4??) return 1 ;; esac
+    [ $((now - last)) -lt 30000 ] || return 1
+    tries=$((tries + 1))
+    sleep 0.2
+  done
+  read -r event </work/event
+  echo "$event $kind $((now - last)) $tries" >>/work/gaps
+  last=$now
+}
+write_steadily() { # every tenth file is too large for the Raft log, and becomes an extent
+  while [ ! -e "$stop" ]; do
+    head -c $((count % 10 ? 4096 : 200000)) /dev/urandom >/tmp/load
+    request write -T /tmp/load "$url/$volume/files/$prefix$count" || return 1
+    echo "$(digest /tmp/load) $prefix$count" >>"$ledger"
+    count=$((count + 1))
+    sleep 0.25
+  done
+}
+read_steadily() { # by turns the newest acknowledged file and a random one
+  while [ ! -e "$stop" ]; do
+    sleep 0.25
+    [ -s "$ledger" ] || continue
+    count=$((count + 1))
+    if [ $((count % 2)) = 0 ]; then line=$(tail -n 1 "$ledger"); else line=$(shuf -n 1 "$ledger"); fi
+    request read -H 'X-Consistency: strong' "$url/$volume/files/${line#* }" || return 1
+    [ "$(digest /tmp/read)" = "${line% *}" ] || { echo "GET ${line#* }: the content differs from what was stored" >&2; return 1; }
+  done
+}
+
+failures=0 retries=0 count=0
 case $1 in
   put)
     volume=$2 directory=$3 prefix=$4 ledger=$5
@@ -46,20 +86,10 @@ case $1 in
     ;;
   load)
     volume=$2 prefix=$3 ledger=$4 stop=$5
-    while [ ! -e "$stop" ]; do
-      key=$prefix$count
-      head -c 8192 /dev/urandom >/tmp/load
-      started=$(date +%s)
-      if put "$volume" "$key" /tmp/load; then
-        echo "$(digest /tmp/load) $key" >>"$ledger"
-        count=$((count + 1))
-      else
-        failures=$((failures + 1))
-      fi
-      took=$(($(date +%s) - started))
-      [ "$took" -gt "$longest" ] && longest=$took
-    done
-    echo "$count files stored, $retries retries, $failures failures, the longest wait ${longest} s"
+    centiseconds; last=$now
+    read_steadily & reader=$!
+    write_steadily || failures=1
+    wait $reader || failures=1
     ;;
   rewrite)
     volume=$2 ledger=$3 limit=$4 new=$5
@@ -75,25 +105,16 @@ case $1 in
     ;;
   verify)
     volume=$2 ledger=$3 query=${4:+?asOf=$4}
-    while read -r sum key; do
-      deadline=$(($(date +%s) + patience))
-      while :; do
-        status=$(curl --config /tmp/curlrc -s -o /tmp/read -w '%{http_code}' --connect-timeout 3 --max-time "$patience" "$url/$volume/files/$key$query")
-        case $status in 200 | 404 | 410) break ;; esac
-        retries=$((retries + 1))
-        [ "$(date +%s)" -ge "$deadline" ] && break
-        sleep 0.3
-      done
-      if [ "$status" != 200 ]; then
-        echo "GET $key$query: status $status" >&2
-        failures=$((failures + 1))
-      elif [ "$(digest /tmp/read)" != "$sum" ]; then
-        echo "GET $key$query: the content differs from what was stored" >&2
-        failures=$((failures + 1))
-      fi
-      count=$((count + 1))
-    done <"$ledger"
-    echo "$count files compared, $retries retries, $failures failures"
+    rm -rf /work/read; mkdir /work/read; cd /work/read || exit 1
+    cp "$ledger" ledger
+    awk -v url="$url/$volume/files/" -v query="$query" '{ print "url = " url $2 query "\noutput = files/" $2 }' ledger >requests
+    curl --config /tmp/curlrc --config requests -fsS --fail-early --create-dirs --connect-timeout 3 --max-time "$patience" \
+      --retry "$patience" --retry-delay 1 --retry-max-time "$patience" --retry-all-errors
+    sed 's# #  files/#' ledger | sha256sum -c >results 2>/dev/null
+    grep -v ': OK$' results | head -n 20 >&2
+    count=$(wc -l <ledger)
+    failures=$((count - $(grep -c ': OK$' results)))
+    echo "$count files compared, $failures failures"
     [ "$count" -gt 0 ] || failures=1
     ;;
   *) exit 64 ;;

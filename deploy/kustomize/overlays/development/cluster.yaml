@@ -14,7 +14,7 @@ spec:
   nodes: 3
   imagePullPolicy: Never
   storage:
-    size: 1Gi
+    size: 4Gi
     whenDeleted: Delete
     whenScaled: Delete
   resources:

@@ -1,0 +1,279 @@
+# Shared by the tests on a real Kubernetes, which set $home before: output, assertions, a cluster, a client, and faults.
+#
+# The tests use the Kubernetes of KUBECONFIG, which needs a default StorageClass and room for ten small pods. They need
+# kubectl, helm and jq.
+#   E2E_IMAGE          image of the operator and the clusters; the machines must have it or be able to pull it (required)
+#   E2E_PULL_POLICY    imagePullPolicy of all pods; IfNotPresent
+#   E2E_CLIENT_IMAGE   image with sh, curl, tar and sha256sum; curlimages/curl:8.16.0
+#   E2E_DEFINITIONS    true: replace the custom resource definitions, which all namespaces share, by those of this checkout;
+#                      false: use the installed ones; true
+#   E2E_PATIENCE       time limit of a change to the cluster, in seconds; 300
+#   E2E_KEEP           1: delete nothing at the end
+#   E2E_MACHINES       label (KEY=VALUE) of five or more machines for the storage nodes. The test DRAINS them. The client needs
+#                      another machine. By default the test only evicts its own pods
+#   E2E_REPLACE_MACHINE  command that DESTROYS the one of these machines that its argument names, with its local disks, deletes
+#                      its Node, and adds a new machine. By default no machine is lost
+# shellcheck shell=bash disable=SC2154
+: "${E2E_IMAGE:?set it to the image to test, such as docker.io/library/moorage:dev}"
+pull=${E2E_PULL_POLICY:-IfNotPresent} client_image=${E2E_CLIENT_IMAGE:-docker.io/curlimages/curl:8.16.0}
+patience=${E2E_PATIENCE:-300} machines=${E2E_MACHINES:-} api_version=moorage.io/v1beta1 chart=$home/charts/moorage disk_gib=2
+id=$(basename "$0" .sh)-$(date +%H%M%S)
+system=$id-system namespace=$id release=moorage
+work=$(mktemp -d)
+image=$E2E_IMAGE
+
+# --- output ------------------------------------------------------------------------------------------------------------------
+title="" began=$SECONDS times=()
+finish_step() { [ -z "$title" ] || { times+=("$(printf '%5d s  %s' $((SECONDS - began)) "$title")"); printf '   done in %d s\n' $((SECONDS - began)); }; }
+step() { finish_step; title=$1 began=$SECONDS; printf '\n== %s\n' "$title"; }
+say() { printf '   %s\n' "$*"; }
+numbers=()
+number() { numbers+=("$*"); say "$*"; }
+summary() { finish_step; printf '%s\n' "" "${times[@]}" "" "${numbers[@]}"; }
+die() { printf 'FAILED: %s\n' "$*" >&2; exit 1; }
+
+k() { kubectl --namespace "$namespace" "$@"; }
+get() { k get "$1" --output "jsonpath=$2"; }
+condition() { get "$1" "{.status.conditions[?(@.type=='$2')].status}"; }
+
+diagnose() { # state, events and logs for a reader who has only this output
+  echo; echo "the step that failed: $title"
+  k get storageclusters,volumes,snapshots,pods,persistentvolumeclaims --output wide
+  k get storageclusters,volumes,snapshots --output 'jsonpath={range .items[*]}{.kind}/{.metadata.name}{"\n"}{range .status.conditions[*]}  {.type}={.status} {.reason}: {.message}{"\n"}{end}{end}'
+  k get events --sort-by .lastTimestamp | tail -n 40
+  kubectl --namespace "$system" logs --selector app.kubernetes.io/component=operator --tail 15 --prefix
+  k get pods --output name | grep -v client | while read -r pod; do echo "--- $pod"; k logs "$pod" --tail 15; done
+}
+finish() {
+  code=$?
+  trap - EXIT
+  set +e
+  [ "$code" = 0 ] || diagnose >&2
+  # shellcheck disable=SC2046
+  kill $(jobs -p) 2>/dev/null
+  if [ -z "${E2E_KEEP:-}" ]; then
+    helm uninstall "$release" --namespace "$system" >/dev/null 2>&1
+    kubectl delete namespace "$namespace" "$system" --wait=false >/dev/null 2>&1
+    kubectl delete clusterrolebinding "$id" >/dev/null 2>&1
+  fi
+  rm -rf "$work"
+  [ "$code" = 0 ] && echo "all steps passed"
+  exit "$code"
+}
+trap finish EXIT
+
+# --- conditions and assertions ----------------------------------------------------------------------------------------------------
+wait_for() { # SECONDS WHAT COMMAND...
+  local limit=$((SECONDS + $1)) what=$2; shift 2
+  until "$@" >"$work/wait" 2>&1; do
+    [ $SECONDS -lt $limit ] || die "timeout: $what; last output: $(tail -n 3 "$work/wait")"
+    sleep 2
+  done
+}
+is() { # ACTUAL EXPECTED
+  [ "$1" = "$2" ] || { echo "is '$1', expected '$2'"; return 1; }
+}
+equal() { is "$2" "$3" >"$work/equal" || die "$1: $(cat "$work/equal")"; }
+holds() { is "$(condition "$1" "$2")" True; }
+event() { k get events --field-selector "involvedObject.kind=$1,involvedObject.name=$2,type=$3${4:+,reason=$4}" --output name | grep -q .; }
+
+settled() { # NODES [CLUSTER]: all nodes and replicas are ready, every group has a leader, and the operator changes nothing
+  k get storagecluster "${2:-main}" --output json | jq --exit-status --argjson nodes "$1" '
+    (.status.conditions | INDEX(.type)) as $is | $is.Progressing.message, $is.Degraded.message,
+    .status.observedGeneration == .metadata.generation and .status.readyNodes == $nodes and (.status.nodes | length) == $nodes and
+    $is.Ready.status == "True" and $is.Progressing.status == "False" and
+    all(.status.groups[]; .replicas == .readyReplicas and .leader != null and .leader != "")'
+}
+volume_complete() { # NAME REPLICAS
+  holds "volume/$1" Ready && is "$(get "volume/$1" '{.status.readyReplicas}')" "$2" && [ -n "$(get "volume/$1" '{.status.leader}')" ]
+}
+leaders_even() { # the numbers of leaders per node differ by at most one
+  get storagecluster/main '{range .status.nodes[*]}{.leaders}{"\n"}{end}' |
+    awk 'NR == 1 { min = max = $1 } { if ($1 < min) min = $1; if ($1 > max) max = $1 } END { print "leaders from " min + 0 " to " max + 0; exit NR == 0 || max - min > 1 }'
+}
+uids() { k get pods --selector "app.kubernetes.io/component=storage-node,moorage.io/cluster=${1:-main}" --output 'jsonpath={range .items[*]}{.metadata.name}={.metadata.uid}{"\n"}{end}' | sort; }
+restarts() { k get pods --selector app.kubernetes.io/component=storage-node --output 'jsonpath={.items[*].status.containerStatuses[*].restartCount}'; }
+
+kill_operator() { # kills the leading operator without a grace period
+  local holder
+  holder=$(kubectl --namespace "$system" get lease "$release" --output 'jsonpath={.spec.holderIdentity}')
+  [ -n "$holder" ] || die "no operator leads"
+  say "killing operator $holder"
+  kubectl --namespace "$system" delete pod "$holder" --ignore-not-found --grace-period 0 --force >/dev/null 2>&1
+}
+
+# --- the client ---------------------------------------------------------------------------------------------------------------
+client() { k exec client --container client -- sh /e2e/client.sh "$@"; }
+in_client() { k exec client --container client -- sh -c "$1"; }
+verify() { client verify photos /work/ledger || die "a stored file is missing or has other content"; }
+acknowledged() { in_client "cat $1 2>/dev/null | wc -l"; }
+
+start_client() { # a user, and a pod with its keys on a machine that the test leaves alone
+  local elsewhere="nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [
+    {matchExpressions: [{key: ${machines%=*}, operator: NotIn, values: [${machines#*=}]}]}]}}"
+  k create configmap client --from-file "$home/deploy/e2e/client.sh" >/dev/null
+  k apply --filename - >/dev/null <<YAML
+apiVersion: $api_version
+kind: StorageUser
+metadata:
+  name: client
+spec:
+  clusterRef:
+    name: main
+  grants:
+    - volume: '*'
+      access: ReadWrite
+YAML
+  trusted() { k get secret client --output 'go-template={{index .data "ca.crt" | base64decode}}' | grep CERTIFICATE; }
+  wait_for 60 "the client has keys and the CA" trusted
+  k apply --filename - >/dev/null <<YAML
+apiVersion: v1
+kind: Pod
+metadata:
+  name: client
+spec:
+  securityContext: {runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
+  affinity: {${machines:+$elsewhere}}
+  enableServiceLinks: false
+  automountServiceAccountToken: false
+  terminationGracePeriodSeconds: 1
+  containers:
+    - name: client
+      image: $client_image
+      imagePullPolicy: $pull
+      command: [sh, -c, "trap 'exit 0' TERM; while :; do sleep 1; done"]
+      env:
+        - {name: API, value: "https://main-api:8000"}
+      securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+      volumeMounts:
+        - {name: script, mountPath: /e2e}
+        - {name: work, mountPath: /work}
+        - {name: credentials, mountPath: /credentials, readOnly: true}
+  volumes:
+    - {name: script, configMap: {name: client}}
+    - {name: work, emptyDir: {}}
+    - {name: credentials, secret: {secretName: client}}
+YAML
+  k wait pod/client --for condition=Ready --timeout "${patience}s" >/dev/null
+}
+start_load() { # writes and reads steadily until stop_load
+  in_client 'rm -f /work/stop /work/gaps; echo nothing >/work/event'
+  client load photos "load-$SECONDS/" /work/ledger /work/stop >"$work/load" 2>&1 & load=$!
+}
+during() { in_client "echo $1 >/work/event.new; mv /work/event.new /work/event"; } # NAME of what the load lives through from now on
+stop_load() { # prints the longest times without a write and without a read for each name of "during"
+  in_client 'touch /work/stop'
+  wait "$load" || die "the steady client failed: $(cat "$work/load")"
+  in_client 'cat /work/gaps' | awk '
+    { for (i = 0; i < 2; i++) { e = i ? $1 : "(all)"; count[e, $2]++; retries[e] += $4; if ($3 > gap[e, $2]) gap[e, $2] = $3 } }
+    END { for (e in retries) printf "%-15s %5d writes, %5d reads, %3d retries; at most %.1f s without a write, %.1f s without a read\n",
+      e, count[e, "write"], count[e, "read"], retries[e], gap[e, "write"] / 100, gap[e, "read"] / 100 }' | sort >"$work/gaps"
+  while read -r line; do number "$line"; done <"$work/gaps"
+}
+
+# --- resources ----------------------------------------------------------------------------------------------------------------
+create_namespaces() {
+  kubectl create namespace "$system" >/dev/null
+  kubectl create namespace "$namespace" >/dev/null
+  kubectl label namespace "$system" "$namespace" pod-security.kubernetes.io/enforce=restricted >/dev/null
+}
+change() { k patch storagecluster "${2:-main}" --type merge --patch "{\"spec\":{$1}}" >/dev/null; } # FIELDS-AS-JSON [CLUSTER]
+cluster() { # the StorageCluster at the beginning
+  cat <<YAML
+apiVersion: $api_version
+kind: StorageCluster
+metadata:
+  name: main
+spec:
+  nodes: 3
+  groups:
+    - replicas: 3
+      count: 4
+  imagePullPolicy: $pull
+  storage:
+    size: ${disk_gib}Gi
+    whenScaled: Delete
+  selfHealing:
+    replaceAfter: 2m
+    replaceDiskAfter: 1m
+  placement:
+    nodeSelector: {${machines/=/: }}
+    antiAffinity: $([ -n "$machines" ] && echo Required || echo Preferred)
+  resources:
+    requests: {cpu: 20m, memory: 512Mi}
+    limits: {memory: 768Mi}
+  api:
+    replicas: 2
+    resources:
+      requests: {cpu: 20m, memory: 256Mi}
+      limits: {memory: 512Mi}
+YAML
+}
+volume() { # NAME DELETION-POLICY
+  printf 'apiVersion: %s\nkind: Volume\nmetadata:\n  name: %s\nspec:\n  clusterRef:\n    name: main\n  replicas: 3\n  deletionPolicy: %s\n---\n' "$api_version" "$1" "$2"
+}
+# Restricts the operator to the namespace of this test, so that it does not take over other clusters on this Kubernetes.
+install() { # MORE-HELM-ARGUMENTS...
+  helm upgrade --install "$release" "$chart" --namespace "$system" --create-namespace \
+    --set "watchNamespaces={$namespace}" --set definitions.apply="${E2E_DEFINITIONS:-true}" \
+    --set image.repository="${image%:*}",image.tag="${image##*:}",image.pullPolicy="$pull" \
+    --set operator.logFormat=text,operator.resources.requests.cpu=20m,operator.resources.requests.memory=256Mi --wait --timeout "${patience}s" "$@" >/dev/null
+}
+
+# --- faults; each returns when the cluster has recovered ------------------------------------------------------------------------
+nodes() { get storagecluster/main '{.spec.nodes}'; }
+recovered() { wait_for "$patience" "the cluster has recovered" settled "$(nodes)"; }
+node_status() { get storagecluster/main "{.status.nodes[?(@.name=='$1')].$2}"; } # POD FIELD
+machine_of() { get "pod/$1" '{.spec.nodeName}'; }
+all_new() { is "$(uids | comm -12 - "$work/before" | wc -l)" 0; } # no pod of $work/before is left
+kill_pods() { k delete pod "$@" --grace-period 0 --force >/dev/null 2>&1; }
+runs() { holds "pod/$1" Ready; }
+
+evict() { # POD: fails while the disruption budget forbids it
+  printf '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"%s"}}' "$1" |
+    kubectl create --raw "/api/v1/namespaces/$namespace/pods/$1/eviction" --filename -
+}
+drain() { # POD...: their machines, each as soon as the disruption budget allows it
+  local pod machine
+  for pod; do
+    if [ -z "$machines" ]; then wait_for "$patience" "$pod is evicted" evict "$pod"; continue; fi
+    machine=$(machine_of "$pod")
+    kubectl drain "$machine" --ignore-daemonsets --delete-emptydir-data --timeout "${patience}s" >"$work/drain" 2>&1 ||
+      { kubectl uncordon "$machine"; die "$machine cannot be drained: $(tail -n 3 "$work/drain")"; }
+    kubectl uncordon "$machine" >/dev/null
+  done
+  all_run() { is "$(k get pods --selector app.kubernetes.io/component=storage-node | grep -c '1/1 *Running')" "$(nodes)"; }
+  wait_for "$patience" "all storage nodes run again" all_run
+  recovered
+}
+replace_node() { # POD COMMAND...: the command destroys the pod's disk
+  local pod=$1 was
+  was=$(node_status "$pod" id)
+  [ -n "$was" ] || die "the status has no id of $pod"
+  "${@:2}" >/dev/null
+  another() { local now; now=$(node_status "$pod" id); [ -n "$now" ] && [ "$now" != "$was" ]; }
+  wait_for "$patience" "$pod is a new node" another
+  recovered
+  equal "members of groups that are the former $pod" "$(get storagecluster/main '{.status.groups[*].members[*].nodeId}' | tr ' ' '\n' | grep -cx "$was" || true)" 0
+}
+delete_disk() { k delete persistentvolumeclaim "data-$1" --wait=false; kill_pods "$1"; kill_operator; }
+lose_disk() { replace_node "$1" delete_disk "$1"; }
+can_lose_machines() { [ -n "$machines" ] && [ -n "${E2E_REPLACE_MACHINE:-}" ]; }
+lose_machine() { replace_node "$1" sh -c "$E2E_REPLACE_MACHINE $(machine_of "$1")"; }
+
+on_disk() { k exec "$1" --container storage-node -- sh -c "cd /var/lib/moorage && $2"; } # POD COMMAND
+# Some provisioners hand out directories of the machine's own disk, which must not be filled.
+can_fill_disks() { [ "$(on_disk main-node-0 'df --output=size -BG . | tail -n 1 | tr -dc 0-9')" -le "$disk_gib" ]; }
+fill_disk() { # POD: to the last byte, until the operator reports it
+  on_disk "$1" 'fallocate -l $(($(df --output=avail -k . | tr -dc 0-9) - 8192))K filler; cat /dev/zero >>filler; true' 2>/dev/null
+  wait_for 90 "the cluster reports the full disk" holds storagecluster/main Degraded
+  say "$(get storagecluster/main "{.status.conditions[?(@.type=='Degraded')].message}" | cut -c 1-200)"
+  more_writes 50
+  wait_for 90 "the disk has room again" on_disk "$1" 'rm filler'
+  recovered
+}
+more_writes() { # COUNT: waits for the steady client
+  local wanted=$(($(acknowledged /work/ledger) + $1))
+  enough() { [ "$(acknowledged /work/ledger)" -ge "$wanted" ]; }
+  wait_for "$patience" "$1 more writes" enough
+}
