@@ -157,6 +157,7 @@ in_client 'curl --config /tmp/curlrc -fsS -o /dev/null -X PUT -H "X-Consistency:
 step "drain the machines one after the other"
 during drains
 drain main-node-{1,2,0}
+recovered
 
 step "fill the leader's disk"
 during full-disk

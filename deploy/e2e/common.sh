@@ -220,7 +220,7 @@ install() { # MORE-HELM-ARGUMENTS...
     --set operator.logFormat=text,operator.resources.requests.cpu=20m,operator.resources.requests.memory=256Mi --wait --timeout "${patience}s" "$@" >/dev/null
 }
 
-# --- faults; each returns when the cluster has recovered ------------------------------------------------------------------------
+# --- faults -------------------------------------------------------------------------------------------------------------------
 nodes() { get storagecluster/main '{.spec.nodes}'; }
 recovered() { wait_for "$patience" "the cluster has recovered" settled "$(nodes)"; }
 node_status() { get storagecluster/main "{.status.nodes[?(@.name=='$1')].$2}"; } # POD FIELD
@@ -244,7 +244,6 @@ drain() { # POD...: their machines, each as soon as the disruption budget allows
   done
   all_run() { is "$(k get pods --selector app.kubernetes.io/component=storage-node | grep -c '1/1 *Running')" "$(nodes)"; }
   wait_for "$patience" "all storage nodes run again" all_run
-  recovered
 }
 replace_node() { # POD COMMAND...: the command destroys the pod's disk
   local pod=$1 was

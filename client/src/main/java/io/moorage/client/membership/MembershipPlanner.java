@@ -272,7 +272,7 @@ public final class MembershipPlanner {
 
     /**
      * Chooses the node for a new replica: one without a leftover replica, then one in a zone with the fewest members,
-     * then the one with the fewest replicas.
+     * then one that is prepared already, then the one with the fewest replicas.
      */
     private Optional<NodeReport> nodeForReplica(GroupSnapshot group) {
         long storedBytes = group.description().getStoredBytes();
@@ -288,6 +288,8 @@ public final class MembershipPlanner {
                 })
                 .min(Comparator.<NodeReport, Boolean>comparing(node -> mustBeRemovedFirst(group, node))
                         .thenComparingLong(node -> membersInZoneOf(node, group))
+                        // The empty replica of the step before would otherwise count against its node.
+                        .thenComparing(node -> !isWaiting(group, idOf(node)))
                         .thenComparingInt(node -> node.replicas().size())
                         .thenComparing(NodeReport::address));
     }

@@ -105,6 +105,14 @@ class MembershipPlannerTest {
     }
 
     @Test
+    void preparedNodeJoinsAlthoughAnotherOneHasFewerReplicasNow() {
+        ReplicaInfo.Builder prepared = ready().clearMembers().setState(ReplicaState.REPLICA_STATE_JOINING);
+        assertThat(plan(POLICY, Map.of("c.1", Duration.ofMinutes(11)), node("a", "1", leader()), node("b", "1", ready()), node("d", "1", prepared), node("e", "1", null)))
+                .singleElement()
+                .isInstanceOf(MembershipStep.Reconfigure.class);
+    }
+
+    @Test
     void leaderOnADrainingNodeIsMovedBeforeItsReplica() {
         MembershipPolicy drain = new MembershipPolicy(group -> 3, Duration.ofMinutes(10), Set.of("a"), Set.of("a"));
         assertThat(plan(
