@@ -6,13 +6,26 @@ import com.cronutils.model.time.ExecutionTime;
 import com.cronutils.parser.CronParser;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
+import java.time.zone.ZoneOffsetTransition;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
-/** A schedule as in crontab(5), with five fields or a macro such as @daily, in a time zone. Immutable. */
+/**
+ * A schedule as in crontab(5), with five fields or a macro such as @daily, in a time zone. Immutable.
+ *
+ * <p>Daylight saving time is handled as in cron(8). If the schedule names its hours, a time that is skipped is due when the clock jumps,
+ * and a time that repeats is due only the first time. The library cron-utils would omit the one and repeat the other, so it gets wall
+ * clock times without a zone.
+ */
 public final class CronSchedule {
     private static final Map<String, String> MACROS = Map.of(
             "@hourly", "0 * * * *",
@@ -25,8 +38,10 @@ public final class CronSchedule {
 
     private final ExecutionTime times;
     private final ZoneId zone;
+    private final boolean namesHours;
 
-    private CronSchedule(ExecutionTime times, ZoneId zone) {
+    private CronSchedule(ExecutionTime times, ZoneId zone, boolean namesHours) {
+        this.namesHours = namesHours;
         this.times = times;
         this.zone = zone;
     }
@@ -45,7 +60,8 @@ public final class CronSchedule {
         String text = schedule.trim();
         String fields = MACROS.getOrDefault(text.toLowerCase(Locale.ROOT), text).toUpperCase(Locale.ROOT);
         CronParser parser = new CronParser(CronDefinitionBuilder.instanceDefinitionFor(CronType.UNIX));
-        return new CronSchedule(ExecutionTime.forCron(parser.parse(fields).validate()), zone);
+        return new CronSchedule(
+                ExecutionTime.forCron(parser.parse(fields).validate()), zone, !fields.split("\\s+")[1].startsWith("*"));
     }
 
     public ZoneId zone() {
@@ -54,14 +70,39 @@ public final class CronSchedule {
 
     /** The next time after an instant; empty if there is none. */
     public Optional<Instant> after(Instant instant) {
-        return times.nextExecution(instant.atZone(zone)).map(time -> time.toInstant());
+        return search(start(instant), times::nextExecution, time -> time.isAfter(instant));
     }
 
     /** The last time before or at an instant; empty if there is none. */
     public Optional<Instant> atOrBefore(Instant instant) {
-        return times.lastExecution(
-                        instant.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1).atZone(zone))
-                .map(time -> time.toInstant());
+        ZonedDateTime start = start(instant.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1));
+        // In a repeated hour, later wall clock times have passed already.
+        ZoneOffsetTransition overlap = zone.getRules().getTransition(start.toLocalDateTime());
+        return search(
+                namesHours && overlap != null ? start.minus(overlap.getDuration()) : start,
+                times::lastExecution,
+                time -> !time.isAfter(instant));
+    }
+
+    private ZonedDateTime start(Instant instant) {
+        return namesHours ? instant.atZone(zone).withZoneSameLocal(ZoneOffset.UTC) : instant.atZone(zone);
+    }
+
+    private Optional<Instant> search(
+            ZonedDateTime start, Function<ZonedDateTime, Optional<ZonedDateTime>> step, Predicate<Instant> isWanted) {
+        return Stream.iterate(step.apply(start), Optional::isPresent, time -> time.flatMap(step))
+                .map(time -> namesHours
+                        ? firstInstantOf(time.get().toLocalDateTime())
+                        : time.get().toInstant())
+                .filter(isWanted)
+                .findFirst();
+    }
+
+    private Instant firstInstantOf(LocalDateTime wallClock) {
+        ZoneOffsetTransition transition = zone.getRules().getTransition(wallClock);
+        return transition != null && transition.isGap()
+                ? transition.getInstant()
+                : wallClock.atZone(zone).toInstant();
     }
 
     /**
