@@ -39,6 +39,9 @@
     <awssdk.version>2.31.78</awssdk.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <azure-blob.version>12.35.0</azure-blob.version>
+    <!-- One that is built with the same minor version of azure-core. -->
+    <azure-http.version>1.1.4</azure-http.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <bucket4j.version>8.19.0</bucket4j.version>
@@ -345,6 +348,16 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcprov-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.azure</groupId>
+        <artifactId>azure-storage-blob</artifactId>
+        <version>${azure-blob.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.azure</groupId>
+        <artifactId>azure-core-http-jdk-httpclient</artifactId>
+        <version>${azure-http.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

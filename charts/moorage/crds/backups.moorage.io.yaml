@@ -56,6 +56,16 @@ spec:
           spec:
             description: Desired state.
             properties:
+              bytesPerSecond:
+                anyOf:
+                - type: integer
+                - type: string
+                default: 200Mi
+                description: "Largest average rate at which a Backup reads its volume, in bytes per second. Defaults to 200Mi. Must be a quantity of at least 1Mi, such as 50Mi."
+                x-kubernetes-int-or-string: true
+                x-kubernetes-validations:
+                - message: "must be a quantity of at least 1Mi, such as 50Mi"
+                  rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi')) >= 0
               deadline:
                 default: 24h
                 description: "Time after which a Backup that is not complete is given up. What it has copied is used by the next one. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
@@ -68,7 +78,7 @@ spec:
                 description: Where to copy it. Cannot be changed.
                 properties:
                   credentialsSecretRef:
-                    description: Secret with the entries accessKeyId and secretAccessKey of the object store; for gs:// those of an HMAC key. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory.
+                    description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory."
                     properties:
                       name:
                         description: Name of the resource. It is in the same namespace.
@@ -80,7 +90,7 @@ spec:
                     - name
                     type: object
                   endpoint:
-                    description: "URL of the object store. If omitted, Amazon S3 is used for s3://, and Google Cloud Storage for gs://."
+                    description: "URL of the object store. If omitted, Amazon S3 is used for s3://, Google Cloud Storage for gs://, and https://ACCOUNT.blob.core.windows.net for azblob://."
                     maxLength: 512
                     minLength: 1
                     pattern: "^https?://[!-~]+$"
@@ -103,10 +113,10 @@ spec:
                     minLength: 1
                     type: string
                   url:
-                    description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
+                    description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
                     maxLength: 1024
                     minLength: 1
-                    pattern: "^((s3|gs)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                    pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
                     type: string
                 required:
                 - keySecretRef
@@ -282,6 +292,16 @@ spec:
           spec:
             description: Desired state.
             properties:
+              bytesPerSecond:
+                anyOf:
+                - type: integer
+                - type: string
+                default: 200Mi
+                description: "Largest average rate at which a Backup reads its volume, in bytes per second. Defaults to 200Mi. Must be a quantity of at least 1Mi, such as 50Mi."
+                x-kubernetes-int-or-string: true
+                x-kubernetes-validations:
+                - message: "must be a quantity of at least 1Mi, such as 50Mi"
+                  rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi')) >= 0
               deadline:
                 default: 24h
                 description: "Time after which a Backup that is not complete is given up. What it has copied is used by the next one. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
@@ -294,7 +314,7 @@ spec:
                 description: Where to copy it. Cannot be changed.
                 properties:
                   credentialsSecretRef:
-                    description: Secret with the entries accessKeyId and secretAccessKey of the object store; for gs:// those of an HMAC key. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory.
+                    description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory."
                     properties:
                       name:
                         description: Name of the resource. It is in the same namespace.
@@ -306,7 +326,7 @@ spec:
                     - name
                     type: object
                   endpoint:
-                    description: "URL of the object store. If omitted, Amazon S3 is used for s3://, and Google Cloud Storage for gs://."
+                    description: "URL of the object store. If omitted, Amazon S3 is used for s3://, Google Cloud Storage for gs://, and https://ACCOUNT.blob.core.windows.net for azblob://."
                     maxLength: 512
                     minLength: 1
                     pattern: "^https?://[!-~]+$"
@@ -329,10 +349,10 @@ spec:
                     minLength: 1
                     type: string
                   url:
-                    description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
+                    description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
                     maxLength: 1024
                     minLength: 1
-                    pattern: "^((s3|gs)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                    pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
                     type: string
                 required:
                 - keySecretRef

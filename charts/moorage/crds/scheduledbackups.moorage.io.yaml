@@ -44,6 +44,24 @@ spec:
           spec:
             description: Desired state.
             properties:
+              bytesPerSecond:
+                anyOf:
+                - type: integer
+                - type: string
+                default: 200Mi
+                description: "Largest average rate at which a Backup reads its volume, in bytes per second. Defaults to 200Mi. Must be a quantity of at least 1Mi, such as 50Mi."
+                x-kubernetes-int-or-string: true
+                x-kubernetes-validations:
+                - message: "must be a quantity of at least 1Mi, such as 50Mi"
+                  rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi')) >= 0
+              deadline:
+                default: 24h
+                description: "Time after which a Backup that is not complete is given up. What it has copied is used by the next one. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
+                maxLength: 32
+                type: string
+                x-kubernetes-validations:
+                - message: "must be a duration from 1m to 720h, such as 24h"
+                  rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('720h')"
               keep:
                 description: "Which backups of this schedule are kept, of each volume; the others are deleted from the repository once a day. What another backup needs stays. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."
                 properties:
@@ -85,7 +103,7 @@ spec:
                 description: Where to copy the volumes.
                 properties:
                   credentialsSecretRef:
-                    description: Secret with the entries accessKeyId and secretAccessKey of the object store; for gs:// those of an HMAC key. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory.
+                    description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory."
                     properties:
                       name:
                         description: Name of the resource. It is in the same namespace.
@@ -97,7 +115,7 @@ spec:
                     - name
                     type: object
                   endpoint:
-                    description: "URL of the object store. If omitted, Amazon S3 is used for s3://, and Google Cloud Storage for gs://."
+                    description: "URL of the object store. If omitted, Amazon S3 is used for s3://, Google Cloud Storage for gs://, and https://ACCOUNT.blob.core.windows.net for azblob://."
                     maxLength: 512
                     minLength: 1
                     pattern: "^https?://[!-~]+$"
@@ -120,10 +138,10 @@ spec:
                     minLength: 1
                     type: string
                   url:
-                    description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
+                    description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
                     maxLength: 1024
                     minLength: 1
-                    pattern: "^((s3|gs)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                    pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
                     type: string
                 required:
                 - keySecretRef
@@ -148,6 +166,12 @@ spec:
                 minLength: 1
                 pattern: "^[A-Za-z0-9_+/-]+$"
                 type: string
+              verifyDays:
+                default: 30
+                description: "Number of days within which all data of the repository is read back and verified, an equal part each day. Defaults to 30. From 1 to 365."
+                maximum: 365
+                minimum: 1
+                type: integer
               volumes:
                 description: "Volumes to copy. If omitted, all in the namespace. At most 1000 items."
                 items:
@@ -172,7 +196,7 @@ spec:
             description: "Observed state, written by the operator."
             properties:
               conditions:
-                description: "Conditions of the types Ready (the latest backups of all volumes are complete), Progressing (backups are being made) and Degraded (a backup has failed, or the repository has damaged data)."
+                description: "Conditions of the types Ready (the latest backups of all volumes are complete), Progressing (backups are being made) and Degraded (a backup has failed or lacks files, or the repository has damaged data)."
                 items:
                   properties:
                     lastTransitionTime:
@@ -222,6 +246,9 @@ spec:
               lastSuccessfulTime:
                 description: When the backups were due that are the latest of which all are complete.
                 format: date-time
+                type: string
+              maintenanceFailure:
+                description: "Why the latest maintenance has failed, such as which files are damaged. Absent if it has succeeded."
                 type: string
               nextScheduleTime:
                 description: When the next backups are due.
@@ -269,6 +296,24 @@ spec:
           spec:
             description: Desired state.
             properties:
+              bytesPerSecond:
+                anyOf:
+                - type: integer
+                - type: string
+                default: 200Mi
+                description: "Largest average rate at which a Backup reads its volume, in bytes per second. Defaults to 200Mi. Must be a quantity of at least 1Mi, such as 50Mi."
+                x-kubernetes-int-or-string: true
+                x-kubernetes-validations:
+                - message: "must be a quantity of at least 1Mi, such as 50Mi"
+                  rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi')) >= 0
+              deadline:
+                default: 24h
+                description: "Time after which a Backup that is not complete is given up. What it has copied is used by the next one. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
+                maxLength: 32
+                type: string
+                x-kubernetes-validations:
+                - message: "must be a duration from 1m to 720h, such as 24h"
+                  rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('720h')"
               keep:
                 description: "Which backups of this schedule are kept, of each volume; the others are deleted from the repository once a day. What another backup needs stays. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."
                 properties:
@@ -310,7 +355,7 @@ spec:
                 description: Where to copy the volumes.
                 properties:
                   credentialsSecretRef:
-                    description: Secret with the entries accessKeyId and secretAccessKey of the object store; for gs:// those of an HMAC key. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory.
+                    description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory."
                     properties:
                       name:
                         description: Name of the resource. It is in the same namespace.
@@ -322,7 +367,7 @@ spec:
                     - name
                     type: object
                   endpoint:
-                    description: "URL of the object store. If omitted, Amazon S3 is used for s3://, and Google Cloud Storage for gs://."
+                    description: "URL of the object store. If omitted, Amazon S3 is used for s3://, Google Cloud Storage for gs://, and https://ACCOUNT.blob.core.windows.net for azblob://."
                     maxLength: 512
                     minLength: 1
                     pattern: "^https?://[!-~]+$"
@@ -345,10 +390,10 @@ spec:
                     minLength: 1
                     type: string
                   url:
-                    description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
+                    description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
                     maxLength: 1024
                     minLength: 1
-                    pattern: "^((s3|gs)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                    pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
                     type: string
                 required:
                 - keySecretRef
@@ -373,6 +418,12 @@ spec:
                 minLength: 1
                 pattern: "^[A-Za-z0-9_+/-]+$"
                 type: string
+              verifyDays:
+                default: 30
+                description: "Number of days within which all data of the repository is read back and verified, an equal part each day. Defaults to 30. From 1 to 365."
+                maximum: 365
+                minimum: 1
+                type: integer
               volumes:
                 description: "Volumes to copy. If omitted, all in the namespace. At most 1000 items."
                 items:
@@ -397,7 +448,7 @@ spec:
             description: "Observed state, written by the operator."
             properties:
               conditions:
-                description: "Conditions of the types Ready (the latest backups of all volumes are complete), Progressing (backups are being made) and Degraded (a backup has failed, or the repository has damaged data)."
+                description: "Conditions of the types Ready (the latest backups of all volumes are complete), Progressing (backups are being made) and Degraded (a backup has failed or lacks files, or the repository has damaged data)."
                 items:
                   properties:
                     lastTransitionTime:
@@ -447,6 +498,9 @@ spec:
               lastSuccessfulTime:
                 description: When the backups were due that are the latest of which all are complete.
                 format: date-time
+                type: string
+              maintenanceFailure:
+                description: "Why the latest maintenance has failed, such as which files are damaged. Absent if it has succeeded."
                 type: string
               nextScheduleTime:
                 description: When the next backups are due.

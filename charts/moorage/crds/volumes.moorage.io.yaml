@@ -383,7 +383,7 @@ spec:
                     description: Where the backup is.
                     properties:
                       credentialsSecretRef:
-                        description: Secret with the entries accessKeyId and secretAccessKey of the object store; for gs:// those of an HMAC key. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory.
+                        description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory."
                         properties:
                           name:
                             description: Name of the resource. It is in the same namespace.
@@ -395,7 +395,7 @@ spec:
                         - name
                         type: object
                       endpoint:
-                        description: "URL of the object store. If omitted, Amazon S3 is used for s3://, and Google Cloud Storage for gs://."
+                        description: "URL of the object store. If omitted, Amazon S3 is used for s3://, Google Cloud Storage for gs://, and https://ACCOUNT.blob.core.windows.net for azblob://."
                         maxLength: 512
                         minLength: 1
                         pattern: "^https?://[!-~]+$"
@@ -418,10 +418,10 @@ spec:
                         minLength: 1
                         type: string
                       url:
-                        description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
+                        description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
                         maxLength: 1024
                         minLength: 1
-                        pattern: "^((s3|gs)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                        pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
                         type: string
                     required:
                     - keySecretRef
@@ -1151,7 +1151,7 @@ spec:
                     description: Where the backup is.
                     properties:
                       credentialsSecretRef:
-                        description: Secret with the entries accessKeyId and secretAccessKey of the object store; for gs:// those of an HMAC key. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory.
+                        description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory."
                         properties:
                           name:
                             description: Name of the resource. It is in the same namespace.
@@ -1163,7 +1163,7 @@ spec:
                         - name
                         type: object
                       endpoint:
-                        description: "URL of the object store. If omitted, Amazon S3 is used for s3://, and Google Cloud Storage for gs://."
+                        description: "URL of the object store. If omitted, Amazon S3 is used for s3://, Google Cloud Storage for gs://, and https://ACCOUNT.blob.core.windows.net for azblob://."
                         maxLength: 512
                         minLength: 1
                         pattern: "^https?://[!-~]+$"
@@ -1186,10 +1186,10 @@ spec:
                         minLength: 1
                         type: string
                       url:
-                        description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
+                        description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
                         maxLength: 1024
                         minLength: 1
-                        pattern: "^((s3|gs)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                        pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
                         type: string
                     required:
                     - keySecretRef

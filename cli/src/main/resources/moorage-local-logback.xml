@@ -24,6 +24,8 @@
   <logger name="com.networknt" level="ERROR"/>
   <!-- Warns at each start that the custom resources have an alpha version. -->
   <logger name="io.fabric8.kubernetes.client.dsl.internal.VersionUsageUtils" level="ERROR"/>
+  <!-- Warns for every request that the JDK sets Content-Length itself. -->
+  <logger name="com.azure.core.http.jdk.httpclient" level="ERROR"/>
   <root level="INFO">
     <appender-ref ref="FILE"/>
   </root>

@@ -6,6 +6,8 @@
   </appender>
   <logger name="io.grpc" level="ERROR"/>
   <logger name="io.fabric8.kubernetes.client.dsl.internal.VersionUsageUtils" level="ERROR"/>
+  <!-- Warns for every request that the JDK sets Content-Length itself. -->
+  <logger name="com.azure.core.http.jdk.httpclient" level="ERROR"/>
   <root level="${LOG_LEVEL:-INFO}">
     <appender-ref ref="out"/>
   </root>

@@ -1,8 +1,5 @@
 package io.moorage.backup;
 
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.Locale;
 
 /**
@@ -17,10 +14,6 @@ final class KeyNames {
     static final String BESIDE_FILE = "%dir";
 
     private static final String EMPTY = "%empty";
-
-    /** The order in which volumes list their keys. */
-    static final Comparator<String> BYTE_ORDER =
-            (a, b) -> Arrays.compareUnsigned(a.getBytes(StandardCharsets.UTF_8), b.getBytes(StandardCharsets.UTF_8));
 
     private KeyNames() {}
 

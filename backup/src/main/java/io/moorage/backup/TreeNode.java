@@ -115,6 +115,13 @@ record TreeNode(
         return Entry.getDefaultInstance();
     }
 
+    /** Whether this is the same state of a file. The time tells apart equal versions of a group that was recovered or created anew. */
+    boolean hasVersionOf(Entry entry) {
+        return inode == entry.getVersion()
+                && size == entry.getSize()
+                && Instant.parse(mtime).toEpochMilli() == entry.getModifiedAtMs();
+    }
+
     TreeNode withName(String other) {
         return new TreeNode(
                 other, type, mode, mtime, atime, ctime, uid, gid, inode, size, attributes, content, subtree);

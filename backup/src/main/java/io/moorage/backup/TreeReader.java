@@ -3,6 +3,9 @@ package io.moorage.backup;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.backup.repository.Repository;
+import io.moorage.backup.repository.RepositoryException;
+import io.moorage.backup.repository.StoredBackup;
+import io.moorage.protocol.StoreLimits;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -10,6 +13,7 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Reads the entries of a tree in byte order of their keys. Only the directories of the present key are in memory. Not thread-safe. */
 final class TreeReader {
@@ -21,29 +25,66 @@ final class TreeReader {
     @JsonIgnoreProperties(ignoreUnknown = true)
     private record Tree(List<TreeNode> nodes) {}
 
-    private record Level(String prefix, Iterator<TreeNode> nodes) {}
+    /** @param directory key of the directory that the nodes are in */
+    private record Level(String directory, Iterator<KeyedNode> nodes) {}
 
     private final Repository repository;
+    private final String prefix;
+    private final Consumer<String> onDamage;
     private final Deque<Level> levels = new ArrayDeque<>();
     private KeyedNode next;
 
-    /** @param top the volume's top directory */
-    TreeReader(Repository repository, TreeNode top) throws IOException {
-        this.repository = repository;
-        enter("", top.subtree());
+    /**
+     * @param tree blob of the volume's top directory
+     * @param prefix only entries whose keys begin with it are read
+     * @param onDamage takes a pattern such as {@code docs/*} for each directory that is skipped because its list is missing or damaged
+     */
+    TreeReader(Repository repository, String tree, String prefix, Consumer<String> onDamage) throws IOException {
+        this(repository, prefix, onDamage);
+        enter("", tree);
         advance();
+    }
+
+    private TreeReader(Repository repository, String prefix, Consumer<String> onDamage) {
+        this.repository = repository;
+        this.prefix = prefix;
+        this.onDamage = onDamage;
+    }
+
+    /** Reads the volume in a backup; the parameters are those of the constructor. */
+    static TreeReader of(Repository repository, StoredBackup backup, String prefix, Consumer<String> onDamage)
+            throws IOException {
+        TreeReader empty = new TreeReader(repository, prefix, onDamage);
+        for (TreeNode node : empty.readableNodes("", backup.tree())) {
+            if (node.isDirectory()) {
+                return new TreeReader(repository, node.subtree(), prefix, onDamage);
+            }
+        }
+        return empty;
     }
 
     static List<TreeNode> nodes(Repository repository, String tree) throws IOException {
         return JSON.readValue(repository.load(tree), Tree.class).nodes();
     }
 
-    private void enter(String prefix, String tree) throws IOException {
-        levels.push(new Level(
-                prefix,
-                nodes(repository, tree).stream()
-                        .sorted(Comparator.comparing(TreeReader::sortKey, KeyNames.BYTE_ORDER))
-                        .iterator()));
+    private List<TreeNode> readableNodes(String directory, String tree) throws IOException {
+        try {
+            return nodes(repository, tree);
+        } catch (RepositoryException e) {
+            onDamage.accept(directory + "*");
+            return List.of();
+        }
+    }
+
+    private void enter(String directory, String tree) throws IOException {
+        if (directory.startsWith(prefix) || prefix.startsWith(directory)) {
+            levels.push(new Level(
+                    directory,
+                    readableNodes(directory, tree).stream()
+                            .map(node -> new KeyedNode(directory + sortKey(node), node))
+                            .sorted(Comparator.comparing(KeyedNode::key, StoreLimits.KEY_ORDER))
+                            .iterator()));
+        }
     }
 
     /** Keys of a directory's entries begin with its name and "/". Portions are in the order of their names. */
@@ -67,17 +108,14 @@ final class TreeReader {
                 levels.pop();
                 continue;
             }
-            TreeNode node = level.nodes().next();
-            if (node.name().startsWith(KeyNames.PORTION)) {
-                enter(level.prefix(), node.subtree());
-            } else if (node.isDirectory()) {
-                String key = level.prefix() + KeyNames.decode(node.name()) + "/";
-                enter(key, node.subtree());
-                if (node.attributes() != null) {
-                    next = new KeyedNode(key, node);
-                }
-            } else {
-                next = new KeyedNode(level.prefix() + KeyNames.decode(node.name()), node);
+            KeyedNode keyed = level.nodes().next();
+            TreeNode node = keyed.node();
+            if (node.isDirectory()) {
+                enter(node.name().startsWith(KeyNames.PORTION) ? level.directory() : keyed.key(), node.subtree());
+            }
+            boolean isEntry = !node.isDirectory() || node.attributes() != null;
+            if (isEntry && keyed.key().startsWith(prefix)) {
+                next = keyed;
             }
         }
     }

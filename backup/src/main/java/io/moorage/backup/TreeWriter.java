@@ -3,6 +3,7 @@ package io.moorage.backup;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.backup.repository.BlobType;
 import io.moorage.backup.repository.Repository;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -13,7 +14,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /**
  * Writes entries, which come in byte order of their keys, as trees. Only the directories of the present key are in memory. A directory
@@ -114,7 +114,7 @@ final class TreeWriter {
         List<TreeNode> nodes = new ArrayList<>();
         Set<String> files = new HashSet<>();
         for (CompletableFuture<TreeNode> each : pending) {
-            TreeNode node = await(each);
+            TreeNode node = Workers.await(each);
             if (node != null) {
                 nodes.add(node);
                 if (!node.isDirectory()) {
@@ -128,23 +128,9 @@ final class TreeWriter {
         return save(nodes);
     }
 
-    private static TreeNode await(CompletableFuture<TreeNode> node) throws IOException {
-        try {
-            return node.join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof IOException io) {
-                throw io;
-            }
-            if (e.getCause() instanceof RuntimeException runtime) {
-                throw runtime;
-            }
-            throw e;
-        }
-    }
-
     private String save(List<TreeNode> nodes) throws IOException {
         List<TreeNode> sorted = nodes.stream()
-                .sorted(Comparator.comparing(TreeNode::name, KeyNames.BYTE_ORDER))
+                .sorted(Comparator.comparing(TreeNode::name, StoreLimits.KEY_ORDER))
                 .toList();
         byte[] json = JSON.writeValueAsBytes(Map.of("nodes", sorted));
         return repository.save(BlobType.TREE, json, json.length);

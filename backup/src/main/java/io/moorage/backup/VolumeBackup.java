@@ -10,6 +10,7 @@ import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ErrorCode;
@@ -33,14 +34,17 @@ import java.util.function.Consumer;
  *
  * <pre>
  *   photos/             the entries, as files and directories
- *   photos.yaml         the Volume resource
+ *   photos.yaml         the Volume, and the other resources that a new cluster needs
  * </pre>
  *
- * <p>Noncurrent versions of files are not part of a backup. For one use.
+ * <p>Noncurrent versions of files are not part of a backup. Neither are keys with a lease: restored without it, a lock would
+ * never be released. For one use.
  */
 public final class VolumeBackup {
     /** Tag of a backup: name of the volume. */
     public static final String VOLUME = "volume";
+    /** Tag: number of files that could not be read and are not in the backup. Absent if there are none. */
+    public static final String MISSING = "missing";
     /** Tag: home group and id of the volume. Versions of entries can be compared only if they are the same. */
     static final String SOURCE = "source";
 
@@ -53,6 +57,9 @@ public final class VolumeBackup {
     private static final long LONG_FILE_BYTES = 64 << 20;
     /** What a thread reads of a long file. */
     private static final long RUN_BYTES = 256L << 20;
+
+    /** Threads for short files. Each may hold a pack of up to 8 MiB while it waits for the target. */
+    private static final int THREADS = 2;
 
     private static final int ATTEMPTS = 4;
     /** More unreadable files mean that the cluster has a problem, and not the files. */
@@ -100,29 +107,31 @@ public final class VolumeBackup {
      *
      * @param time of the version
      * @param cluster name of the cluster, which the repository shows as host
-     * @param resource the Volume resource as YAML
+     * @param resources YAML documents, of which the Volume is the first
      * @param tags more of them, {@code name=value}
      */
-    public StoredBackup run(Instant time, String cluster, String resource, List<String> tags)
+    public StoredBackup run(Instant time, String cluster, String resources, List<String> tags)
             throws IOException, InterruptedException {
         VolumeRef volume = store.volume();
         String source = SOURCE + "=" + volume.group() + "/" + volume.id();
         Optional<TreeReader> previous = previous(source);
         TreeWriter trees = new TreeWriter(repository);
-        try (Workers workers = new Workers()) {
+        try (Workers workers = new Workers(THREADS)) {
             String after = "";
             boolean more = true;
             while (more) {
                 ListResponse page = store.list("", "", after, PAGE, asOf);
                 for (Entry entry : page.getEntriesList()) {
-                    add(trees, entry, previous, workers);
+                    if (entry.getLeaseId() == 0) {
+                        add(trees, entry, previous, workers);
+                    }
                 }
                 onProgress.accept(progress());
                 more = page.getTruncated();
                 after = page.getNextStartAfter();
             }
             TreeNode top = trees.finish(volume.name());
-            byte[] yaml = resource.getBytes(StandardCharsets.UTF_8);
+            byte[] yaml = resources.getBytes(StandardCharsets.UTF_8);
             Entry described = Entry.newBuilder()
                     .setModifiedAtMs(time.toEpochMilli())
                     .setSize(yaml.length)
@@ -133,6 +142,9 @@ public final class VolumeBackup {
                     List.of(repository.save(BlobType.DATA, yaml, yaml.length)));
             List<String> allTags = new ArrayList<>(List.of(VOLUME + "=" + volume.name(), source));
             allTags.addAll(tags);
+            if (!unreadable.isEmpty()) {
+                allTags.add(MISSING + "=" + unreadable.size());
+            }
             return repository.saveBackup(new StoredBackup(
                     null,
                     time.toString(),
@@ -152,13 +164,14 @@ public final class VolumeBackup {
         }
     }
 
+    /** Reads the previous backup. The files in its damaged directories are skipped, and so are copied again. */
     private Optional<TreeReader> previous(String source) throws IOException {
         List<StoredBackup> earlier = repository.backups().stream()
                 .filter(backup -> backup.tags().contains(source))
                 .toList();
         return earlier.isEmpty()
                 ? Optional.empty()
-                : Optional.of(VolumeRestore.entries(repository, earlier.get(earlier.size() - 1)));
+                : Optional.of(TreeReader.of(repository, earlier.get(earlier.size() - 1), "", directory -> {}));
     }
 
     private void add(TreeWriter trees, Entry entry, Optional<TreeReader> previous, Workers workers)
@@ -179,17 +192,18 @@ public final class VolumeBackup {
         trees.addFile(key, node);
     }
 
-    /** Returns the content of a file in the previous backup, if that has the same version of it. */
-    private static Optional<List<String>> contentOf(Entry entry, TreeReader previous) throws IOException {
+    /** Returns the content of a file in the previous backup, if that has the same version and the repository has all its blobs. */
+    private Optional<List<String>> contentOf(Entry entry, TreeReader previous) throws IOException {
         Optional<KeyedNode> node = previous.peek();
-        while (node.isPresent() && KeyNames.BYTE_ORDER.compare(node.get().key(), entry.getKey()) < 0) {
+        while (node.isPresent() && StoreLimits.KEY_ORDER.compare(node.get().key(), entry.getKey()) < 0) {
             previous.advance();
             node = previous.peek();
         }
         return node.filter(found -> found.key().equals(entry.getKey()))
                 .map(KeyedNode::node)
-                .filter(file -> file.inode() == entry.getVersion() && file.size() == entry.getSize())
-                .map(TreeNode::content);
+                .filter(file -> file.hasVersionOf(entry))
+                .map(TreeNode::content)
+                .filter(blobs -> blobs.stream().allMatch(repository::contains));
     }
 
     /** Stores the content of a file. @return its blobs, later; null if the file cannot be read */
@@ -198,7 +212,8 @@ public final class VolumeBackup {
         for (long offset = 0; offset < entry.getSize(); offset += RUN_BYTES) {
             long start = offset;
             long length = Math.min(RUN_BYTES, entry.getSize() - offset);
-            all = all.thenCombine(workers.submit(() -> copy(entry.getKey(), start, length)), VolumeBackup::join);
+            all = all.thenCombine(
+                    workers.submit(length, () -> copy(entry.getKey(), start, length)), VolumeBackup::join);
         }
         return all;
     }

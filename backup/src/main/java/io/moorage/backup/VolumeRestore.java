@@ -1,5 +1,6 @@
 package io.moorage.backup;
 
+import io.moorage.backup.DamageReport.DamagedBackupException;
 import io.moorage.backup.TreeReader.KeyedNode;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.RepositoryException;
@@ -8,6 +9,7 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.VolumeStore;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ObjectLock;
@@ -22,7 +24,6 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -30,6 +31,8 @@ import java.util.function.Consumer;
 public final class VolumeRestore {
     private static final CallOptions OPTIONS = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(60));
     private static final int PAGE = 1000;
+    /** Threads for short files. Their writes share rounds of consensus. */
+    private static final int THREADS = 16;
 
     private final Repository repository;
     private final StoredBackup backup;
@@ -44,8 +47,8 @@ public final class VolumeRestore {
         this.backup = backup;
     }
 
-    /** Returns the Volume resource that the backup was made of, as YAML. */
-    public String resource() throws IOException {
+    /** Returns the resources in the backup as YAML documents, of which the Volume is the first. */
+    public String resources() throws IOException {
         for (TreeNode node : TreeReader.nodes(repository, backup.tree())) {
             if (!node.isDirectory() && node.name().endsWith(VolumeBackup.RESOURCE_SUFFIX)) {
                 return new String(content(node).readAllBytes(), StandardCharsets.UTF_8);
@@ -54,13 +57,16 @@ public final class VolumeRestore {
         throw new RepositoryException("backup " + backup.id() + " has no Volume resource: it was not made by Moorage");
     }
 
-    static TreeReader entries(Repository repository, StoredBackup backup) throws IOException {
-        for (TreeNode node : TreeReader.nodes(repository, backup.tree())) {
-            if (node.isDirectory()) {
-                return new TreeReader(repository, node);
-            }
+    /** Counts the entries whose keys begin with a prefix, without reading their content. A damaged directory counts as one. */
+    public Progress measure(String prefix) throws IOException {
+        AtomicLong count = new AtomicLong();
+        long size = 0;
+        TreeReader saved = TreeReader.of(repository, backup, prefix, directory -> count.incrementAndGet());
+        for (; saved.peek().isPresent(); saved.advance()) {
+            count.incrementAndGet();
+            size += saved.peek().get().node().size();
         }
-        throw new RepositoryException("backup " + backup.id() + " has no volume: it was not made by Moorage");
+        return new Progress(count.get(), size);
     }
 
     /**
@@ -68,25 +74,25 @@ public final class VolumeRestore {
      *
      * @param prefix "": all
      * @param onProgress called after every 1000 entries
-     * @throws RepositoryException if there is none, or data of the backup is missing or damaged
+     * @throws DamagedBackupException if some cannot be read; all others have been restored then
+     * @throws RepositoryException if there is none
      */
     public Progress run(VolumeStore store, String prefix, Consumer<Progress> onProgress)
             throws IOException, InterruptedException {
         entries = 0;
         bytes.set(0);
-        TreeReader saved = entries(repository, backup);
+        DamageReport damage = new DamageReport();
+        TreeReader saved = TreeReader.of(repository, backup, prefix, damage::add);
         Present present = new Present(store);
         List<CompletableFuture<?>> puts = new ArrayList<>();
-        try (Workers workers = new Workers()) {
+        try (Workers workers = new Workers(THREADS)) {
             for (; saved.peek().isPresent(); saved.advance()) {
                 KeyedNode next = saved.peek().get();
-                if (next.key().startsWith(prefix)) {
-                    entries++;
-                    if (present.has(next.key())) {
-                        bytes.addAndGet(next.node().size());
-                    } else {
-                        puts.add(workers.submit(() -> put(store, next)));
-                    }
+                entries++;
+                if (present.has(next.key())) {
+                    bytes.addAndGet(next.node().size());
+                } else {
+                    puts.add(workers.submit(next.node().size(), () -> put(store, next, damage)));
                 }
                 if (puts.size() == PAGE) {
                     await(puts);
@@ -94,6 +100,10 @@ public final class VolumeRestore {
                 }
             }
             await(puts);
+        }
+        if (!damage.isEmpty()) {
+            throw new DamagedBackupException(
+                    "the backup of " + backup.at() + " is damaged; everything was restored except " + damage);
         }
         if (entries == 0 && !prefix.isEmpty()) {
             throw new RepositoryException(
@@ -103,18 +113,13 @@ public final class VolumeRestore {
     }
 
     private static void await(List<CompletableFuture<?>> puts) throws IOException {
-        try {
-            puts.forEach(CompletableFuture::join);
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof IOException io) {
-                throw io;
-            }
-            throw e.getCause() instanceof RuntimeException runtime ? runtime : e;
+        for (CompletableFuture<?> put : puts) {
+            Workers.await(put);
         }
         puts.clear();
     }
 
-    private Void put(VolumeStore store, KeyedNode saved) throws IOException {
+    private Void put(VolumeStore store, KeyedNode saved, DamageReport damage) throws IOException {
         Entry entry = saved.node().entry();
         if (saved.node().isDirectory()) {
             store.versions()
@@ -138,8 +143,10 @@ public final class VolumeRestore {
                 remaining(entry.getLock()));
         try (InputStream content = content(saved.node())) {
             store.put(options, content, saved.node().size(), OPTIONS);
+            bytes.addAndGet(saved.node().size());
+        } catch (RepositoryException e) {
+            damage.add(saved.key());
         }
-        bytes.addAndGet(saved.node().size());
         return null;
     }
 
@@ -194,7 +201,7 @@ public final class VolumeRestore {
         }
 
         boolean has(String key) {
-            while (next != null && KeyNames.BYTE_ORDER.compare(next, key) < 0) {
+            while (next != null && StoreLimits.KEY_ORDER.compare(next, key) < 0) {
                 if (!page.hasNext() && more) {
                     ListResponse response = store.list("", "", after, PAGE, OPTIONS);
                     page = response.getEntriesList().iterator();

@@ -3,16 +3,21 @@ package io.moorage.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.backup.repository.Repository;
+import io.moorage.backup.repository.Repository.Access;
 import io.moorage.backup.repository.TargetLocation;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,16 +34,21 @@ class TreesTest {
 
     @BeforeEach
     void open() throws IOException {
-        TargetLocation location = new TargetLocation(
-                directory.toUri().toString(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
-        repository = Repository.openOrCreate(location, "key");
+        TargetLocation location =
+                new TargetLocation(directory.toUri().toString(), Optional.empty(), Optional.empty(), Map.of());
+        repository = Repository.open(location, "key", Access.APPEND);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        repository.close();
     }
 
     @Test
     void readerReturnsKeysInTheirOrder() throws IOException {
         Random random = new Random(7);
         for (int round = 0; round < 200; round++) {
-            TreeSet<String> keys = new TreeSet<>(KeyNames.BYTE_ORDER);
+            TreeSet<String> keys = new TreeSet<>(StoreLimits.KEY_ORDER);
             for (int i = 0; i < 30; i++) {
                 StringBuilder key = new StringBuilder(PARTS[random.nextInt(PARTS.length)]);
                 while (random.nextInt(3) > 0) {
@@ -47,20 +57,26 @@ class TreesTest {
                 keys.add(key.toString());
             }
             keys.remove("");
-            assertThat(read(write(keys))).containsExactlyElementsOf(keys);
+            TreeNode top = write(keys);
+            for (String prefix : List.of("", "a", "a/", "a/b")) {
+                assertThat(read(top, prefix))
+                        .isEqualTo(keys.stream()
+                                .filter(key -> key.startsWith(prefix))
+                                .toList());
+            }
         }
     }
 
     @Test
     void newFileChangesOnePortionOfALongDirectory() throws IOException {
-        TreeSet<String> keys = new TreeSet<>(KeyNames.BYTE_ORDER);
+        TreeSet<String> keys = new TreeSet<>(StoreLimits.KEY_ORDER);
         for (int i = 0; i < 40_000; i++) {
             keys.add("long/" + i);
         }
         TreeNode before = write(keys);
         keys.add("long/12345-new");
         TreeNode after = write(keys);
-        assertThat(read(after)).containsExactlyElementsOf(keys);
+        assertThat(read(after, "")).containsExactlyElementsOf(keys);
         List<String> portionsBefore = portions(before);
         List<String> portionsAfter = portions(after);
         assertThat(portionsBefore).hasSizeGreaterThan(5);
@@ -91,9 +107,11 @@ class TreesTest {
         return top;
     }
 
-    private List<String> read(TreeNode top) throws IOException {
+    private List<String> read(TreeNode top, String prefix) throws IOException {
         List<String> keys = new ArrayList<>();
-        for (TreeReader reader = new TreeReader(repository, top); reader.peek().isPresent(); reader.advance()) {
+        for (TreeReader reader = new TreeReader(repository, top.subtree(), prefix, Assertions::fail);
+                reader.peek().isPresent();
+                reader.advance()) {
             keys.add(reader.peek().get().key());
         }
         return keys;

@@ -4,14 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.protobuf.ByteString;
 import io.moorage.backup.repository.Repository;
-import io.moorage.backup.repository.RepositoryException;
+import io.moorage.backup.repository.Repository.Access;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.backup.repository.TargetLocation;
 import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.VolumeStore;
+import io.moorage.client.kv.Kv;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.Entry;
@@ -26,12 +28,15 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -77,16 +82,16 @@ class VolumeBackupTest {
     }
 
     private Repository open() throws IOException {
-        return Repository.openOrCreate(location(), PASSWORD);
+        return open(Access.APPEND);
+    }
+
+    private Repository open(Access access) throws IOException {
+        return Repository.open(location(), PASSWORD, access);
     }
 
     private TargetLocation location() {
         return new TargetLocation(
-                directory.resolve("repository").toUri().toString(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty());
+                directory.resolve("repository").toUri().toString(), Optional.empty(), Optional.empty(), Map.of());
     }
 
     private VolumeBackup.Progress back(Repository repository, String pin) throws Exception {
@@ -126,6 +131,9 @@ class VolumeBackupTest {
         }
         put("large", 9_000_000);
         put("empty", 0);
+        Kv kv = cluster.client().kv(photos.volume());
+        long lease = kv.grantLease(Duration.ofHours(1), CallOptions.DEFAULT).getId();
+        kv.put("lock-that-is-not-saved", ByteString.EMPTY, new Kv.KvPutOptions("", lease, false), CallOptions.DEFAULT);
         photos.versions()
                 .putDirectory(
                         new DirectoryOptions("marked/", "", List.of(), List.of(), Precondition.getDefaultInstance()),
@@ -144,14 +152,13 @@ class VolumeBackupTest {
             assertThat(second.unreadable()).isEmpty();
         }
 
-        try (Repository repository = open()) {
+        try (Repository repository = open(Access.MAINTAIN)) {
             List<StoredBackup> backups = repository.backups();
             checkRestored(new VolumeRestore(repository, backups.get(0)), "restored-first", before);
             checkRestored(new VolumeRestore(repository, backups.get(1)), "restored-second", files);
-            assertThat(new VolumeRestore(repository, backups.get(1)).resource()).isEqualTo("kind: Volume\n");
-            repository.lock(true);
-            repository.deleteBackup(backups.get(0).id());
-            Maintenance.run(repository, Instant.now());
+            assertThat(new VolumeRestore(repository, backups.get(1)).resources())
+                    .isEqualTo("kind: Volume\n");
+            maintain(repository, Set.of(backups.get(0)));
         }
         try (Repository repository = open()) {
             assertThat(repository.backups()).hasSize(1);
@@ -186,28 +193,71 @@ class VolumeBackupTest {
         }
     }
 
+    private static void maintain(Repository repository, Set<StoredBackup> expired) throws IOException {
+        new Maintenance(repository).run(expired, Instant.now(), Instant.now(), 1);
+    }
+
+    /** Returns the packs, the shortest first. */
+    private List<Path> packs() throws IOException {
+        try (Stream<Path> paths = Files.walk(directory.resolve("repository/data"))) {
+            return paths.filter(Files::isRegularFile)
+                    .sorted(Comparator.comparingLong(path -> path.toFile().length()))
+                    .toList();
+        }
+    }
+
+    private static void flipBit(Path file, int offset) throws IOException {
+        byte[] content = Files.readAllBytes(file);
+        content[offset] ^= 1;
+        Files.write(file, content);
+    }
+
     @Test
-    void wrongKeyAndDamageAreReported() throws Exception {
-        put("file", 200_000);
+    void damageIsNamedAndSkippedAndRepairedByTheNextBackup() throws Exception {
+        put("a/in-damaged-directory", 10);
+        put("b/damaged", 200_000);
+        put("b/good", 20);
         try (Repository repository = open()) {
             back(repository, "first");
         }
-        assertThatThrownBy(() -> Repository.open(location(), "battery staple"))
-                .isInstanceOf(RepositoryException.class)
-                .hasMessageContaining("the key does not open the repository");
-        try (Stream<Path> packs = Files.walk(directory.resolve("repository/data"))) {
-            for (Path pack : packs.filter(Files::isRegularFile).toList()) {
-                byte[] content = Files.readAllBytes(pack);
-                content[20] ^= 1;
-                Files.write(pack, content);
-            }
+        List<Path> packs = packs();
+        flipBit(packs.get(0), 20);
+        flipBit(packs.get(1), 100_000);
+        try (Repository repository = open(Access.MAINTAIN)) {
+            VolumeStore rest = cluster.volume("rest");
+            assertThatThrownBy(() ->
+                            new VolumeRestore(repository, repository.backups().get(0)).run(rest, "", progress -> {}))
+                    .hasMessageEndingWith("everything was restored except a/*, b/damaged");
+            assertThat(rest.list("", "", "", 10, CallOptions.DEFAULT).getEntriesList())
+                    .extracting(Entry::getKey)
+                    .containsExactly("b/good");
+            assertThatThrownBy(() -> maintain(repository, Set.of()))
+                    .hasMessageContainingAll("photos:a/*", "photos:b/damaged");
         }
         try (Repository repository = open()) {
-            VolumeRestore restore =
-                    new VolumeRestore(repository, repository.backups().get(0));
-            assertThatThrownBy(() -> restore.run(photos, "", progress -> {}))
-                    .isInstanceOf(RepositoryException.class)
-                    .hasMessageContaining("is damaged");
+            assertThat(back(repository, "second").copiedBytes()).isEqualTo(200_010);
+        }
+        try (Repository repository = open(Access.MAINTAIN)) {
+            checkRestored(new VolumeRestore(repository, repository.backups().get(0)), "repaired", files);
+            maintain(repository, Set.of());
+        }
+        assertThat(packs()).doesNotContainAnyElementsOf(packs);
+    }
+
+    @Test
+    void expiredBackupStaysWhileTheNewerOneLacksAPack() throws Exception {
+        try (Repository repository = open()) {
+            put("file", 10);
+            back(repository, "first");
+            put("file", 200_000);
+            back(repository, "second");
+        }
+        Files.delete(packs().get(3));
+        try (Repository repository = open(Access.MAINTAIN)) {
+            assertThatThrownBy(() ->
+                            maintain(repository, Set.of(repository.backups().get(0))))
+                    .hasMessageContaining("photos:file");
+            assertThat(repository.backups()).hasSize(2);
         }
     }
 
@@ -224,6 +274,9 @@ class VolumeBackupTest {
         try (Repository repository = open()) {
             assertThat(back(repository, "second").copiedBytes()).isEqualTo(10);
             checkRestored(new VolumeRestore(repository, repository.backups().get(1)), "restored", files);
+        }
+        try (Repository repository = open(Access.MAINTAIN)) {
+            maintain(repository, Set.of());
         }
         assumeTrue(hasRestic(), "restic is not installed");
         assertThat(restic("check", "--read-data")).contains("no errors were found");

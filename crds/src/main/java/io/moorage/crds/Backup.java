@@ -65,6 +65,12 @@ import java.util.List;
 public class Backup extends CustomResource<Backup.BackupSpec, Backup.BackupStatus> implements Namespaced {
     private static final long serialVersionUID = 1L;
 
+    static final String IS_DEADLINE =
+            ValidationRules.IS_DURATION + " && duration(self) >= duration('1m') && duration(self) <= duration('720h')";
+    static final String DEADLINE_MESSAGE = "must be a duration from 1m to 720h, such as 24h";
+    static final String IS_RATE = "isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi')) >= 0";
+    static final String RATE_MESSAGE = "must be a quantity of at least 1Mi, such as 50Mi";
+
     /** Desired state of a Backup. */
     @RecordBuilder
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
@@ -83,13 +89,16 @@ public class Backup extends CustomResource<Backup.BackupSpec, Backup.BackupStatu
                     "Time after which a Backup that is not complete is given up. What it has copied is used by the next one.")
             @Default("24h")
             @Size(max = 32)
-            @ValidationRule(
-                    value = ValidationRules.IS_DURATION
-                            + " && duration(self) >= duration('1m') && duration(self) <= duration('720h')",
-                    message = "must be a duration from 1m to 720h, such as 24h")
-            String deadline) {
+            @ValidationRule(value = IS_DEADLINE, message = DEADLINE_MESSAGE)
+            String deadline,
+
+            @JsonPropertyDescription("Largest average rate at which a Backup reads its volume, in bytes per second.")
+            @Default("200Mi")
+            @ValidationRule(value = IS_RATE, message = RATE_MESSAGE)
+            Quantity bytesPerSecond) {
         public BackupSpec {
             deadline = deadline == null ? "24h" : deadline;
+            bytesPerSecond = bytesPerSecond == null ? new Quantity("200Mi") : bytesPerSecond;
         }
     }
 

@@ -52,14 +52,14 @@ public final class CommonTypes {
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
     public record BackupRepository(
             @JsonPropertyDescription(
-                    "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too.")
+                    "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too.")
             @Required
             @Size(min = 1, max = 1024)
-            @Pattern("^((s3|gs)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$")
+            @Pattern("^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$")
             String url,
 
             @JsonPropertyDescription(
-                    "URL of the object store. If omitted, Amazon S3 is used for s3://, and Google Cloud Storage for gs://.")
+                    "URL of the object store. If omitted, Amazon S3 is used for s3://, Google Cloud Storage for gs://, and https://ACCOUNT.blob.core.windows.net for azblob://.")
             @Size(min = 1, max = 512)
             @Pattern("^https?://[!-~]+$")
             String endpoint,
@@ -68,7 +68,7 @@ public final class CommonTypes {
             String region,
 
             @JsonPropertyDescription(
-                    "Secret with the entries accessKeyId and secretAccessKey of the object store; for gs:// those of an HMAC key. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory.")
+                    "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory.")
             Reference credentialsSecretRef,
 
             @JsonPropertyDescription(

@@ -5,12 +5,15 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
 import io.fabric8.generator.annotation.Default;
+import io.fabric8.generator.annotation.Max;
+import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Namespaced;
+import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.model.annotation.Categories;
 import io.fabric8.kubernetes.model.annotation.Group;
@@ -84,11 +87,33 @@ public class ScheduledBackup
             Retention keep,
 
             @JsonPropertyDescription("Where to copy the volumes.") @Required
-            BackupRepository repository) {
+            BackupRepository repository,
+
+            @JsonPropertyDescription(
+                    "Time after which a Backup that is not complete is given up. What it has copied is used by the next one.")
+            @Default("24h")
+            @Size(max = 32)
+            @ValidationRule(value = Backup.IS_DEADLINE, message = Backup.DEADLINE_MESSAGE)
+            String deadline,
+
+            @JsonPropertyDescription("Largest average rate at which a Backup reads its volume, in bytes per second.")
+            @Default("200Mi")
+            @ValidationRule(value = Backup.IS_RATE, message = Backup.RATE_MESSAGE)
+            Quantity bytesPerSecond,
+
+            @JsonPropertyDescription(
+                    "Number of days within which all data of the repository is read back and verified, an equal part each day.")
+            @Default("30")
+            @Min(1)
+            @Max(365)
+            Integer verifyDays) {
         public ScheduledBackupSpec {
             volumes = volumes == null ? List.of() : List.copyOf(volumes);
             timeZone = timeZone == null ? "Etc/UTC" : timeZone;
             suspend = suspend == null ? false : suspend;
+            deadline = deadline == null ? "24h" : deadline;
+            bytesPerSecond = bytesPerSecond == null ? new Quantity("200Mi") : bytesPerSecond;
+            verifyDays = verifyDays == null ? 30 : verifyDays;
         }
     }
 
@@ -100,7 +125,7 @@ public class ScheduledBackup
             Long observedGeneration,
 
             @JsonPropertyDescription(
-                    "Conditions of the types Ready (the latest backups of all volumes are complete), Progressing (backups are being made) and Degraded (a backup has failed, or the repository has damaged data).")
+                    "Conditions of the types Ready (the latest backups of all volumes are complete), Progressing (backups are being made) and Degraded (a backup has failed or lacks files, or the repository has damaged data).")
             List<Condition> conditions,
 
             @JsonPropertyDescription("When the latest backups were due.")
@@ -114,7 +139,11 @@ public class ScheduledBackup
 
             @JsonPropertyDescription(
                     "When old backups were last deleted, and a part of the repository was read and verified.")
-            String lastMaintenanceTime) {
+            String lastMaintenanceTime,
+
+            @JsonPropertyDescription(
+                    "Why the latest maintenance has failed, such as which files are damaged. Absent if it has succeeded.")
+            String maintenanceFailure) {
         public ScheduledBackupStatus {
             conditions = conditions == null ? List.of() : List.copyOf(conditions);
         }

@@ -1,6 +1,9 @@
 package io.moorage.protocol;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Comparator;
 
 /**
  * Bounds on what a group of storage nodes accepts, and how clients cut content. They decide whether a command succeeds,
@@ -9,6 +12,10 @@ import java.time.Duration;
 public final class StoreLimits {
     /** Fits a bucket name and an S3 key of 1024 bytes, and the longer keys of uploads under way. */
     public static final int MAX_KEY_BYTES = 1280;
+
+    /** The order in which a volume lists its keys: by their UTF-8 bytes, unsigned. */
+    public static final Comparator<String> KEY_ORDER =
+            Comparator.comparing(key -> key.getBytes(StandardCharsets.UTF_8), Arrays::compareUnsigned);
 
     /** Longer content of files is cut into extents, which are stored outside the Raft log. */
     public static final int MAX_INLINE_BYTES = 64 * 1024;

@@ -69,6 +69,11 @@ final class BlobIndex {
                 : Optional.empty();
     }
 
+    /** Forgets where a blob is, because it cannot be read there. */
+    synchronized void forget(String blob) {
+        places[FIELDS * slot(blob)] = 0;
+    }
+
     /** Whether a blob is to be read from this pack; another one may have it too. */
     boolean isIn(String pack, String blob) {
         return find(blob).filter(place -> place.pack().equals(pack)).isPresent();

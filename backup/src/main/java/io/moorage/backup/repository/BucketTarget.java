@@ -1,30 +1,85 @@
 package io.moorage.backup.repository;
 
+import io.moorage.backup.repository.TargetLocation.Credential;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.security.GeneralSecurityException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
+import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.model.DefaultRetention;
+import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.ObjectLockConfiguration;
+import software.amazon.awssdk.services.s3.model.ObjectLockRule;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
+import software.amazon.awssdk.utils.Md5Utils;
 
-/** A repository in a bucket of an object store with the S3 API. */
+/**
+ * A repository in a bucket of an object store with the S3 API. Google Cloud Storage offers that API with HMAC keys
+ * (cloud.google.com/storage/docs/interoperability).
+ */
 final class BucketTarget implements Target {
-    private static final int RANGE_NOT_SATISFIABLE = 416;
+    private static final Logger LOG = LoggerFactory.getLogger(BucketTarget.class);
+    private static final String GOOGLE = "https://storage.googleapis.com";
+    /** Statuses by which object stores say that a bucket has no object lock, or that they do not know the request. */
+    private static final Set<Integer> NO_OBJECT_LOCK = Set.of(400, 404, 405, 501);
 
     private final S3Client client;
+    private final String url;
+    private final boolean isGoogle;
     private final String bucket;
     private final String prefix;
 
     /** @param prefix of all keys; empty or ends with "/" */
-    BucketTarget(S3Client client, String bucket, String prefix) {
-        this.client = client;
+    BucketTarget(TargetLocation location, String bucket, String prefix)
+            throws RepositoryException, GeneralSecurityException {
+        this.url = location.url();
+        this.isGoogle = url.startsWith("gs:");
         this.bucket = bucket;
         this.prefix = prefix;
+        UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder();
+        location.trustManagers().ifPresent(trusted -> http.tlsTrustManagersProvider(() -> trusted));
+        S3ClientBuilder builder = S3Client.builder()
+                .httpClientBuilder(http)
+                .region(Region.of(location.region().orElse(isGoogle ? "auto" : "us-east-1")))
+                .credentialsProvider(StaticCredentialsProvider.create(credentials(location)))
+                // Google and many other stores know neither aws-chunked bodies nor the newer checksums.
+                .serviceConfiguration(settings -> settings.chunkedEncodingEnabled(false))
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED);
+        location.endpoint()
+                .or(() -> isGoogle ? Optional.of(GOOGLE) : Optional.empty())
+                .ifPresent(
+                        address -> builder.endpointOverride(URI.create(address)).forcePathStyle(true));
+        this.client = builder.build();
+    }
+
+    private static AwsCredentials credentials(TargetLocation location) throws RepositoryException {
+        String id = location.require(Credential.ACCESS_KEY_ID);
+        String secret = location.require(Credential.SECRET_ACCESS_KEY);
+        return location.find(Credential.SESSION_TOKEN)
+                .<AwsCredentials>map(token -> AwsSessionCredentials.create(id, secret, token))
+                .orElseGet(() -> AwsBasicCredentials.create(id, secret));
     }
 
     @Override
@@ -63,20 +118,27 @@ final class BucketTarget implements Target {
     public void write(String name, byte[] content, int length) throws IOException {
         RequestBody body = RequestBody.fromContentProvider(
                 () -> new ByteArrayInputStream(content, 0, length), length, "application/octet-stream");
+        // A bucket with a default retention refuses uploads without a checksum.
+        String md5 = Md5Utils.md5AsBase64(new ByteArrayInputStream(content, 0, length));
         call(
                 "write " + name,
-                () -> client.putObject(request -> request.bucket(bucket).key(prefix + name), body));
+                () -> client.putObject(
+                        request -> request.bucket(bucket).key(prefix + name).contentMD5(md5), body));
     }
 
     @Override
     public void delete(String name) throws IOException {
-        call(
-                "delete " + name,
-                () -> client.deleteObject(request -> request.bucket(bucket).key(prefix + name)));
+        try {
+            client.deleteObject(request -> request.bucket(bucket).key(prefix + name));
+        } catch (NoSuchKeyException e) {
+            // Google answers 404 for a missing object, where Amazon answers 204.
+        } catch (SdkException e) {
+            throw failure("delete " + name, e);
+        }
     }
 
     @Override
-    public List<String> list(String directory) throws IOException {
+    public List<String> listPaths(String directory) throws IOException {
         return call(
                 "list " + directory,
                 () -> client
@@ -85,8 +147,65 @@ final class BucketTarget implements Target {
                         .contents()
                         .stream()
                         .map(S3Object::key)
-                        .map(key -> key.substring(key.lastIndexOf('/') + 1))
                         .toList());
+    }
+
+    @Override
+    public Optional<ObjectLock> objectLock() throws IOException {
+        return isGoogle
+                ? Optional.empty()
+                : call("read the object lock configuration", this::defaultRetention)
+                        .map(BucketLock::new);
+    }
+
+    private Optional<DefaultRetention> defaultRetention() {
+        try {
+            return Optional.ofNullable(client.getObjectLockConfiguration(request -> request.bucket(bucket))
+                            .objectLockConfiguration())
+                    .map(ObjectLockConfiguration::rule)
+                    .map(ObjectLockRule::defaultRetention);
+        } catch (S3Exception e) {
+            if (e.statusCode() == HttpURLConnection.HTTP_FORBIDDEN) {
+                LOG.warn(
+                        "object locks in {} are not extended; if it has any, allow s3:GetBucketObjectLockConfiguration",
+                        url);
+            } else if (!NO_OBJECT_LOCK.contains(e.statusCode())) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
+    /** S3 Object Lock (docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock.html). */
+    private final class BucketLock implements ObjectLock {
+        private final DefaultRetention retention;
+
+        BucketLock(DefaultRetention retention) {
+            this.retention = retention;
+        }
+
+        @Override
+        public int days() {
+            return retention.days() == null ? 365 * retention.years() : retention.days();
+        }
+
+        @Override
+        public void extend(String name, Instant until) throws IOException {
+            try {
+                // S3 refuses to shorten a retention, or to weaken its mode.
+                HeadObjectResponse present =
+                        client.headObject(request -> request.bucket(bucket).key(prefix + name));
+                Instant end = present.objectLockRetainUntilDate();
+                if (end == null || end.isBefore(until)) {
+                    String mode = end == null ? retention.modeAsString() : present.objectLockModeAsString();
+                    client.putObjectRetention(request -> request.bucket(bucket)
+                            .key(prefix + name)
+                            .retention(extended -> extended.mode(mode).retainUntilDate(until)));
+                }
+            } catch (SdkException e) {
+                throw failure("extend the object lock of " + name, e);
+            }
+        }
     }
 
     private <T> T call(String what, Supplier<T> call) throws IOException {
@@ -108,6 +227,6 @@ final class BucketTarget implements Target {
 
     @Override
     public String toString() {
-        return "s3://" + bucket + "/" + prefix;
+        return url;
     }
 }

@@ -3,15 +3,16 @@ package io.moorage.backup.repository;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /** A repository in a directory. */
 final class DirectoryTarget implements Target {
@@ -47,8 +48,16 @@ final class DirectoryTarget implements Target {
 
     @Override
     public void write(String name, byte[] content, int length) throws IOException {
-        Path file = directory.resolve(name);
-        Files.createDirectories(file.getParent());
+        try {
+            write(directory.resolve(name), content, length);
+        } catch (IOException e) {
+            throw new IOException(
+                    "cannot write " + name + " in " + this + ": " + e + "; check its free space and permissions", e);
+        }
+    }
+
+    private static void write(Path file, byte[] content, int length) throws IOException {
+        createDirectory(file.getParent());
         Path temporary = file.resolveSibling(file.getFileName() + "-" + UUID.randomUUID() + TEMPORARY_SUFFIX);
         try {
             try (FileChannel channel =
@@ -63,25 +72,45 @@ final class DirectoryTarget implements Target {
         } finally {
             Files.deleteIfExists(temporary);
         }
+        sync(file.getParent());
+    }
+
+    private static void createDirectory(Path path) throws IOException {
+        if (!Files.isDirectory(path)) {
+            createDirectory(path.getParent());
+            Files.createDirectories(path);
+            sync(path.getParent());
+        }
+    }
+
+    /** Makes changes of a directory durable. Otherwise a power failure could keep an index and lose its packs. */
+    private static void sync(Path path) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
     }
 
     @Override
     public void delete(String name) throws IOException {
-        Files.deleteIfExists(directory.resolve(name));
+        Path file = directory.resolve(name);
+        if (Files.deleteIfExists(file)) {
+            sync(file.getParent());
+        }
     }
 
     @Override
-    public List<String> list(String name) throws IOException {
-        Path top = directory.resolve(name);
-        if (!Files.isDirectory(top)) {
+    public List<String> listPaths(String name) throws IOException {
+        List<String> paths = new ArrayList<>();
+        // Files.walk would fail if another process renamed or deleted a file meanwhile.
+        try (DirectoryStream<Path> children = Files.newDirectoryStream(directory.resolve(name))) {
+            for (Path child : children) {
+                String path = name + "/" + child.getFileName();
+                paths.addAll(Files.isDirectory(child) ? listPaths(path) : List.of(path));
+            }
+        } catch (NoSuchFileException e) {
             return List.of();
         }
-        try (Stream<Path> files = Files.walk(top)) {
-            return files.filter(Files::isRegularFile)
-                    .map(file -> file.getFileName().toString())
-                    .filter(file -> !file.endsWith(TEMPORARY_SUFFIX))
-                    .toList();
-        }
+        return paths;
     }
 
     @Override
@@ -91,6 +120,6 @@ final class DirectoryTarget implements Target {
 
     @Override
     public String toString() {
-        return directory.toUri().toString();
+        return "file://" + directory;
     }
 }

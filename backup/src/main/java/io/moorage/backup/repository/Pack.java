@@ -23,6 +23,11 @@ final class Pack {
         this.type = type;
     }
 
+    /** Returns the path of a pack in the repository. */
+    static String path(String name) {
+        return "data/" + name.substring(0, 2) + "/" + name;
+    }
+
     /** @param rawLength before compression; 0 if the blob is not compressed */
     void add(String id, byte[] encrypted, int rawLength) {
         blobs.add(new PackedBlob(id, type, length, encrypted.length, rawLength));

@@ -1,27 +1,20 @@
 package io.moorage.backup.repository;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
 import com.github.luben.zstd.Zstd;
+import io.moorage.backup.repository.PackWriter.IndexFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.EnumMap;
-import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An open repository.
@@ -36,250 +29,129 @@ import java.util.Set;
  * </pre>
  *
  * <p>A blob is named by the SHA-256 of its content, so that equal ones are stored once, and files are never changed. What a backup stored
- * before it was interrupted is found again by the next one. Everything except the password's salt is encrypted. Thread-safe; a thread
- * that fills a pack writes it, and so none can run ahead of the target.
+ * before it was interrupted is found again by the next one. Everything except the password's salt is encrypted. Thread-safe.
+ *
+ * <p>Two orders keep backups whole (restic's design document, "Read and Write Ordering"). A writer stores packs, then their index, then
+ * the backup's file. Opening takes the lock, then lists the backups, then reads the index. An index that was read before the lock could
+ * list packs that have been pruned since, or lack those of a new backup.
  */
 public final class Repository implements Closeable {
-    private static final ObjectMapper JSON =
-            new ObjectMapper().configure(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, false);
-    private static final int VERSION = 2;
-    /**
-     * Restic requires a valid chunker polynomial in the config file. Moorage does not use it. This one is from the documentation of
-     * restic.
-     */
-    private static final String POLYNOMIAL = "3da3358b4dc173";
-
-    private static final int COMPRESSION_LEVEL = 3;
-    private static final String CONFIG = "config";
-    /** An index is written for so many blobs; less is lost if the process ends. */
-    private static final int INDEXED_BLOBS = 20_000;
-
-    private static final int INDEXED_PACKS = 64;
+    private static final Logger LOG = LoggerFactory.getLogger(Repository.class);
     /** Shorter blobs are read together with those next to them. */
     private static final int SHORT_BYTES = 128 << 10;
 
     private static final int WINDOW_BYTES = 1 << 20;
     private static final int CACHED_WINDOWS = 8;
-    private static final int VERIFY_BYTES = 4 << 20;
 
-    private final Target target;
-    private final RepositoryKey key;
-    private final BlobIndex index = new BlobIndex();
-    private final Map<BlobType, Pack> open = new EnumMap<>(BlobType.class);
-    private final LoadingCache<Window, byte[]> windows;
-    private List<IndexedPack> unindexed = new ArrayList<>();
-    private final Set<String> indexFiles = new HashSet<>();
-    private RepositoryLock lock;
-
-    /** The blobs of a pack, as an index lists them. */
-    @JsonIgnoreProperties(ignoreUnknown = true)
-    private record IndexedPack(String id, List<PackedBlob> blobs) {}
+    /** What a repository is opened for, which decides how it is locked. */
+    public enum Access {
+        /** Writes nothing, not even a lock. Reads may fail while another process prunes. */
+        INSPECT,
+        /** Takes a shared lock, unless the target is full or read-only. */
+        READ,
+        /** Takes a shared lock, and creates the repository if there is none. */
+        APPEND,
+        /** Takes the exclusive lock that deleting needs. */
+        MAINTAIN
+    }
 
     /** A part of a pack. @param number of the window */
     private record Window(String pack, int number) {}
 
-    private record IndexFile(List<IndexedPack> packs) {}
+    private final RepositoryFiles files;
+    private final Target target;
+    private final BlobIndex index = new BlobIndex();
+    private final PackWriter writer;
+    private final LoadingCache<Window, byte[]> windows;
+    private final List<StoredBackup> backups = new ArrayList<>();
+    private final List<String> indexFiles = new ArrayList<>();
+    private final List<String> damagedFiles = new ArrayList<>();
+    private RepositoryLock lock;
 
-    private Repository(Target target, RepositoryKey key) {
-        this.target = target;
-        this.key = key;
+    private Repository(RepositoryFiles files) {
+        this.files = files;
+        this.target = files.target();
+        this.writer = new PackWriter(this, files, index);
         this.windows = Caffeine.newBuilder().maximumSize(CACHED_WINDOWS).build(this::readWindow);
     }
 
     /**
-     * Opens a repository.
+     * Opens a repository, and locks it until it is closed.
      *
      * @param password that the repository was created with, or that was added later
+     * @throws LockedException if another process uses it in a way that forbids this access
      * @throws RepositoryException if there is none, or it has another password
      */
-    public static Repository open(TargetLocation location, String password) throws IOException {
-        return open(location, password, false);
+    public static Repository open(TargetLocation location, String password, Access access) throws IOException {
+        return open(location.open(), password, access);
     }
 
-    /** Opens a repository, or creates one if there is none. */
-    public static Repository openOrCreate(TargetLocation location, String password) throws IOException {
-        return open(location, password, true);
-    }
-
-    private static Repository open(TargetLocation location, String password, boolean create) throws IOException {
-        Target target = location.open();
-        boolean isOpen = false;
+    static Repository open(Target target, String password, Access access) throws IOException {
+        Closeable opened = target;
         try {
-            if (target.read(CONFIG).isEmpty()) {
-                if (!create) {
-                    throw new RepositoryException("there is no repository in " + target);
-                }
-                create(target, password);
-            }
-            Repository repository = open(target, password);
-            isOpen = true;
+            Repository repository = new Repository(
+                    access == Access.APPEND
+                            ? RepositoryFiles.openOrCreate(target, password)
+                            : RepositoryFiles.open(target, password));
+            opened = repository;
+            repository.lock(access);
+            repository.readBackupsAndIndex();
             return repository;
-        } finally {
-            if (!isOpen) {
-                target.close();
-            }
+        } catch (IOException | RuntimeException e) {
+            opened.close();
+            throw e;
         }
     }
 
-    private static Repository open(Target target, String password) throws IOException {
-        for (String file : target.list("keys")) {
-            Optional<byte[]> content = target.read("keys/" + file);
-            Optional<RepositoryKey> key =
-                    content.isEmpty() ? Optional.empty() : RepositoryKey.fromFile(content.get(), password);
-            if (key.isPresent()) {
-                Repository repository = new Repository(target, key.get());
-                repository.readIndexes();
-                return repository;
-            }
-        }
-        throw new RepositoryException(
-                "the key does not open the repository in " + target + ": use the one with which it was created");
-    }
-
-    private static void create(Target target, String password) throws IOException {
-        if (!target.list("keys").isEmpty()) {
-            throw new RepositoryException(
-                    target + " has keys of a repository, but no 'config': it is damaged, or was created"
-                            + " only in part; use another place, or delete 'keys' if it has no backups");
-        }
-        RepositoryKey key = RepositoryKey.random();
-        byte[] keyFile = key.toFile(password);
-        target.write("keys/" + sha256(keyFile, keyFile.length), keyFile);
-        String config = JSON.createObjectNode()
-                .put("version", VERSION)
-                .put("id", HexFormat.of().formatHex(RepositoryKey.randomBytes(32)))
-                .put("chunker_polynomial", POLYNOMIAL)
-                .toString();
-        target.write(CONFIG, key.encrypt(config.getBytes(StandardCharsets.UTF_8)));
-    }
-
-    static String sha256(byte[] content, int length) {
-        MessageDigest digest = sha256();
-        digest.update(content, 0, length);
-        return HexFormat.of().formatHex(digest.digest());
-    }
-
-    private static MessageDigest sha256() {
+    private void lock(Access access) throws IOException {
         try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
+            lock = access == Access.INSPECT ? null : new RepositoryLock(files, access == Access.MAINTAIN);
+        } catch (IOException e) {
+            if (access != Access.READ || e instanceof LockedException) {
+                throw e;
+            }
+            LOG.info("reading the repository without a lock: {}", e.getMessage());
         }
     }
 
-    private void readIndexes() throws IOException {
-        for (String file : target.list("index")) {
-            IndexFile content = JSON.readValue(readEncrypted("index/" + file), IndexFile.class);
-            content.packs().forEach(pack -> index.put(pack.id(), pack.blobs()));
-            indexFiles.add(file);
+    private void readBackupsAndIndex() throws IOException {
+        for (String name : target.list("snapshots")) {
+            String path = "snapshots/" + name;
+            files.read(path, StoredBackup.class)
+                    .ifPresentOrElse(backup -> backups.add(backup.withId(name)), () -> damagedFiles.add(path));
+        }
+        for (String name : target.list("index")) {
+            String path = "index/" + name;
+            Optional<IndexFile> content = files.read(path, IndexFile.class);
+            content.ifPresent(file -> file.packs().forEach(pack -> index.put(pack.id(), pack.blobs())));
+            (content.isPresent() ? indexFiles : damagedFiles).add(path);
         }
     }
 
-    /** Reads a file that is encrypted as a whole. */
-    private byte[] readEncrypted(String name) throws IOException {
-        byte[] file = target.read(name).orElseThrow(() -> new RepositoryException(name + " is missing in " + target));
-        byte[] content = key.decrypt(file, 0, -1)
-                .orElseThrow(() -> new RepositoryException(name + " in " + target + " is damaged"));
-        // Compressed content begins with a byte 2, JSON with a bracket.
-        return content.length > 0 && content[0] == 2 ? decompress(content, 1) : content;
-    }
-
-    private static byte[] decompress(byte[] content, int offset) throws RepositoryException {
-        byte[] frame = Arrays.copyOfRange(content, offset, content.length);
-        long length = Zstd.getFrameContentSize(frame);
-        if (length < 0 || length > Integer.MAX_VALUE - 8) {
-            throw new RepositoryException("a compressed file does not say how long it is");
-        }
-        return Zstd.decompress(frame, (int) length);
-    }
-
-    private String writeEncrypted(String directory, Object content) throws IOException {
-        byte[] encrypted = key.encrypt(JSON.writeValueAsBytes(content));
-        String name = sha256(encrypted, encrypted.length);
-        target.write(directory + "/" + name, encrypted);
-        return name;
-    }
-
-    /**
-     * Locks the repository, until it is closed.
-     *
-     * @param exclusive whether data will be deleted
-     * @throws LockedException if another one uses it in a way that forbids this
-     */
-    public synchronized void lock(boolean exclusive) throws IOException {
-        lock = new RepositoryLock(target, key, exclusive);
+    /** Describes the files of backups and of the index that could not be read and are ignored; empty if there are none. */
+    public Optional<String> damagedMetadata() {
+        return damagedFiles.stream()
+                .findFirst()
+                .map(
+                        first -> first
+                                + (damagedFiles.size() == 1 ? "" : " (and " + (damagedFiles.size() - 1) + " more)")
+                                + " in " + target
+                                + " is damaged; delete damaged files in snapshots/, and run 'restic repair index' for those in index/");
     }
 
     /** Stores a blob, unless there is an equal one. @return its id */
     public String save(BlobType type, byte[] content, int length) throws IOException {
-        String id = sha256(content, length);
-        if (!index.add(id)) {
-            return id;
-        }
-        byte[] exact = length == content.length ? content : Arrays.copyOf(content, length);
-        byte[] compressed = Zstd.compress(exact, COMPRESSION_LEVEL);
-        boolean isSmaller = compressed.length < length;
-        byte[] encrypted = key.encrypt(isSmaller ? compressed : exact);
-        Pack full = null;
-        synchronized (this) {
-            Pack pack = open.computeIfAbsent(type, Pack::new);
-            pack.add(id, encrypted, isSmaller ? length : 0);
-            if (pack.isFull()) {
-                full = open.remove(type);
-            }
-        }
-        if (full != null) {
-            write(full);
-        }
-        return id;
+        return writer.save(type, content, length);
     }
 
-    private void write(Pack pack) throws IOException {
-        pack.finish(key);
-        String name = sha256(pack.content(), pack.length());
-        target.write(packFile(name), pack.content(), pack.length());
-        index.put(name, pack.blobs());
-        List<IndexedPack> ready = List.of();
-        synchronized (this) {
-            unindexed.add(new IndexedPack(name, pack.blobs()));
-            int blobs = unindexed.stream().mapToInt(each -> each.blobs().size()).sum();
-            if (blobs >= INDEXED_BLOBS || unindexed.size() >= INDEXED_PACKS) {
-                ready = unindexed;
-                unindexed = new ArrayList<>();
-            }
-        }
-        writeIndex(ready);
-    }
-
-    private void writeIndex(List<IndexedPack> content) throws IOException {
-        if (!content.isEmpty()) {
-            String name = writeEncrypted("index", new IndexFile(content));
-            synchronized (this) {
-                indexFiles.add(name);
-            }
-        }
-    }
-
-    private static String packFile(String name) {
-        return "data/" + name.substring(0, 2) + "/" + name;
-    }
-
-    /** Writes what is still in memory. Call it when no other thread saves blobs. */
+    /** Writes the blobs that are still in memory. Call it when no other thread saves blobs. */
     public void flush() throws IOException {
-        List<Pack> rest;
-        synchronized (this) {
-            rest = List.copyOf(open.values());
-            open.clear();
-        }
-        for (Pack pack : rest) {
-            write(pack);
-        }
-        List<IndexedPack> ready;
-        synchronized (this) {
-            ready = unindexed;
-            unindexed = new ArrayList<>();
-        }
-        writeIndex(ready);
+        writer.flush();
+    }
+
+    /** Whether the index lists a blob. */
+    public boolean contains(String blob) {
+        return index.find(blob).isPresent();
     }
 
     /**
@@ -289,13 +161,13 @@ public final class Repository implements Closeable {
      */
     public byte[] load(String blob) throws IOException {
         BlobIndex.Location location = find(blob);
-        Optional<byte[]> stored = key.decrypt(read(location), 0, -1);
+        Optional<byte[]> stored = files.key().decrypt(read(location), 0, -1);
         byte[] content = stored.isEmpty() || location.rawLength() == 0
                 ? stored.orElse(null)
                 : Zstd.decompress(stored.get(), location.rawLength());
-        if (content == null || !sha256(content, content.length).equals(blob)) {
+        if (content == null || !RepositoryFiles.sha256(content, content.length).equals(blob)) {
             throw new RepositoryException(
-                    "blob " + blob + " in " + packFile(location.pack()) + " of " + target + " is damaged");
+                    "blob " + blob + " in " + Pack.path(location.pack()) + " of " + target + " is damaged");
         }
         return content;
     }
@@ -306,7 +178,7 @@ public final class Repository implements Closeable {
 
     private byte[] read(BlobIndex.Location location) throws IOException {
         if (location.length() > SHORT_BYTES) {
-            return target.read(packFile(location.pack()), location.offset(), location.length());
+            return target.read(Pack.path(location.pack()), location.offset(), location.length());
         }
         byte[] window;
         try {
@@ -322,133 +194,67 @@ public final class Repository implements Closeable {
     private byte[] readWindow(Window window) {
         try {
             return target.read(
-                    packFile(window.pack()), (long) window.number() * WINDOW_BYTES, WINDOW_BYTES + SHORT_BYTES);
+                    Pack.path(window.pack()), (long) window.number() * WINDOW_BYTES, WINDOW_BYTES + SHORT_BYTES);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Stores a backup whose blobs have been saved. */
-    public StoredBackup saveBackup(StoredBackup backup) throws IOException {
+    /**
+     * Stores a backup whose blobs have been saved.
+     *
+     * @throws LockedException if the lock was lost, so that the blobs may have been pruned
+     */
+    public synchronized StoredBackup saveBackup(StoredBackup backup) throws IOException {
         flush();
-        return backup.withId(writeEncrypted("snapshots", backup));
+        checkLock();
+        StoredBackup stored = backup.withId(files.write("snapshots", backup));
+        backups.add(stored);
+        return stored;
     }
 
-    /** Returns all backups, oldest first. */
-    public List<StoredBackup> backups() throws IOException {
-        List<StoredBackup> backups = new ArrayList<>();
-        for (String file : target.list("snapshots")) {
-            backups.add(JSON.readValue(readEncrypted("snapshots/" + file), StoredBackup.class)
-                    .withId(file));
-        }
-        backups.sort(Comparator.comparing(StoredBackup::at));
-        return backups;
+    /** Returns the backups, oldest first. Omits those that other processes have added since the repository was opened. */
+    public synchronized List<StoredBackup> backups() {
+        return backups.stream().sorted(Comparator.comparing(StoredBackup::at)).toList();
     }
 
-    /** Deletes a backup; does nothing if there is none. Its data stays until {@link #removeUnmarked} removes it. */
-    public void deleteBackup(String id) throws IOException {
-        target.delete("snapshots/" + id);
+    /** Deletes a backup. Its data stays until {@link PackMaintenance#removeUnmarked} removes it. */
+    public synchronized void deleteBackup(StoredBackup backup) throws IOException {
+        target.delete("snapshots/" + backup.id());
+        backups.remove(backup);
     }
 
-    private String digest(String file) throws IOException {
-        MessageDigest digest = sha256();
-        long offset = 0;
-        byte[] part;
-        do {
-            part = target.read(file, offset, VERIFY_BYTES);
-            digest.update(part);
-            offset += part.length;
-        } while (part.length == VERIFY_BYTES);
-        return HexFormat.of().formatHex(digest.digest());
+    /** Starts to verify or prune the packs that the repository had when it was opened. */
+    public PackMaintenance maintenance() {
+        return new PackMaintenance(this, files, index, indexFiles);
     }
 
-    /**
-     * Marks a blob as needed.
-     *
-     * @return whether it was not marked before
-     * @throws RepositoryException if it is missing
-     */
-    public boolean mark(String blob) throws RepositoryException {
-        find(blob);
-        return index.mark(blob);
-    }
-
-    /**
-     * Reads some of the packs and verifies them.
-     *
-     * @param part which ones, 0 to {@code parts} - 1
-     * @throws RepositoryException if one is damaged
-     */
-    public void verifyPacks(int part, int parts) throws IOException {
-        for (String name : target.list("data")) {
-            if (Integer.parseInt(name.substring(0, 6), 16) % parts == part) {
-                if (!digest(packFile(name)).equals(name)) {
-                    throw new RepositoryException(packFile(name) + " in " + target
-                            + " is damaged; 'restic check --read-data' says which backups are affected");
-                }
-            }
-        }
-    }
-
-    /**
-     * Removes all blobs that are not marked. The repository must be locked exclusively, and be closed afterwards.
-     *
-     * <p>First what is needed is copied out of packs that mostly have other data; then a new index replaces all former ones; and only
-     * then are packs deleted, also those that an interrupted backup left without an index. So the repository is whole at any moment.
-     */
-    public void removeUnmarked() throws IOException {
-        List<IndexedPack> kept = new ArrayList<>();
-        List<PackedBlob> moved = new ArrayList<>();
-        boolean changes = false;
-        for (String file : List.copyOf(indexFiles)) {
-            for (IndexedPack pack : JSON.readValue(readEncrypted("index/" + file), IndexFile.class)
-                    .packs()) {
-                List<PackedBlob> needed = pack.blobs().stream()
-                        .filter(blob -> index.isMarked(blob.id()) && index.isIn(pack.id(), blob.id()))
-                        .toList();
-                if (2 * bytes(needed) > bytes(pack.blobs())) {
-                    kept.add(pack);
-                } else {
-                    moved.addAll(needed);
-                    changes = true;
-                }
-            }
-        }
-        Repository copy = new Repository(target, key);
-        if (changes) {
-            for (PackedBlob blob : moved) {
-                byte[] content = load(blob.id());
-                copy.save(blob.type(), content, content.length);
-            }
-            copy.flush();
-            copy.writeIndex(kept);
-            for (String former : indexFiles) {
-                if (!copy.indexFiles.contains(former)) {
-                    target.delete("index/" + former);
-                }
-            }
-        }
-        Set<String> indexed = new HashSet<>(copy.index.packs());
-        kept.forEach(pack -> indexed.add(pack.id()));
-        for (String pack : target.list("data")) {
-            if (!indexed.contains(pack)) {
-                target.delete(packFile(pack));
-            }
-        }
-    }
-
-    private static long bytes(List<PackedBlob> blobs) {
-        return blobs.stream().mapToLong(PackedBlob::length).sum();
+    void checkLock() throws IOException {
+        Objects.requireNonNull(lock, "the repository was opened without a lock").checkHeld();
     }
 
     @Override
-    public synchronized void close() throws IOException {
-        try {
+    public void close() throws IOException {
+        // A deadline interrupts the backup, and targets refuse the requests of an interrupted thread.
+        boolean wasInterrupted = Thread.interrupted();
+        try (target) {
             if (lock != null) {
+                saveProgress();
                 lock.close();
             }
         } finally {
-            target.close();
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** Lists the packs of a failed backup in the index, so that the next attempt does not upload them again. */
+    private void saveProgress() {
+        try {
+            writer.writeIndex();
+        } catch (IOException e) {
+            LOG.debug("cannot index the packs of an incomplete backup: {}", e.getMessage());
         }
     }
 }

@@ -26,6 +26,12 @@ final class RepositoryKey {
     /** Bytes that encryption adds: a random initialization vector before, and the authentication code behind. */
     static final int OVERHEAD = 32;
 
+    /**
+     * Bytes per call of the cipher. HotSpot uses the processor's AES instructions only after thousands of calls, which
+     * would take gigabytes if each call processed a whole blob.
+     */
+    private static final int SLICE_BYTES = 1024;
+
     private static final int HALF = 16;
     private static final int BYTES = 64;
     private static final int SCRYPT_N = 32_768;
@@ -110,11 +116,7 @@ final class RepositoryKey {
         byte[] sealed = new byte[length + OVERHEAD];
         byte[] vector = randomBytes(HALF);
         System.arraycopy(vector, 0, sealed, 0, HALF);
-        try {
-            cipher(vector).doFinal(plain, offset, length, sealed, HALF);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException(e);
-        }
+        applyKeyStream(vector, plain, offset, length, sealed, HALF);
         System.arraycopy(authenticate(sealed, 0, length), 0, sealed, HALF + length, HALF);
         return sealed;
     }
@@ -133,18 +135,24 @@ final class RepositoryKey {
                         Arrays.copyOfRange(data, offset + HALF + plain, offset + OVERHEAD + plain))) {
             return Optional.empty();
         }
+        byte[] content = new byte[plain];
+        applyKeyStream(Arrays.copyOfRange(data, offset, offset + HALF), data, offset + HALF, plain, content, 0);
+        return Optional.of(content);
+    }
+
+    /** Encrypts or decrypts, which is the same operation in counter mode. */
+    private void applyKeyStream(byte[] vector, byte[] input, int offset, int length, byte[] output, int outputOffset) {
         try {
-            return Optional.of(
-                    cipher(Arrays.copyOfRange(data, offset, offset + HALF)).doFinal(data, offset + HALF, plain));
+            Cipher cipher = Cipher.getInstance("AES/CTR/NoPadding");
+            cipher.init(Cipher.ENCRYPT_MODE, encryption, new IvParameterSpec(vector));
+            int written = outputOffset;
+            for (int done = 0; done < length; done += SLICE_BYTES) {
+                written += cipher.update(input, offset + done, Math.min(SLICE_BYTES, length - done), output, written);
+            }
+            cipher.doFinal(output, written);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(e);
         }
-    }
-
-    private Cipher cipher(byte[] vector) throws GeneralSecurityException {
-        Cipher cipher = Cipher.getInstance("AES/CTR/NoPadding");
-        cipher.init(Cipher.ENCRYPT_MODE, encryption, new IvParameterSpec(vector));
-        return cipher;
     }
 
     /** Returns the authentication code of encrypted bytes, which follow their initialization vector at the offset. */

@@ -1,10 +1,7 @@
 package io.moorage.backup.repository;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.protocol.DaemonThreads;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -16,32 +13,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that tells others, {@code restic} included, that the repository is in use. Any number may add data at a time; who deletes data
- * needs an exclusive lock. A lock that is not renewed for 30 minutes is void; this one renews itself. Thread-safe.
+ * A file that tells other processes, {@code restic} included, that the repository is in use. Any number of processes may add data at a
+ * time; deleting data needs an exclusive lock. The lock is a lease of 30 minutes that renews itself. A process that overrides an expired
+ * lock deletes its file, so that {@link #checkHeld} fails for the former holder even if their clocks differ. Thread-safe.
  */
 final class RepositoryLock implements AutoCloseable {
-    private static final Duration VOID_AFTER = Duration.ofMinutes(30);
+    private static final Duration LEASE = Duration.ofMinutes(30);
     private static final Duration RENEWAL = Duration.ofMinutes(5);
     private static final Logger LOG = LoggerFactory.getLogger(RepositoryLock.class);
     private static final String DIRECTORY = "locks";
-    private static final ObjectMapper JSON = new ObjectMapper();
 
+    private record LockFile(String time, boolean exclusive, String hostname, String username, long pid) {}
+
+    private final RepositoryFiles files;
     private final Target target;
-    private final RepositoryKey key;
     private final boolean exclusive;
     private final ScheduledExecutorService renewals =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("repository-lock"));
     private String name;
+    private Instant writtenAt;
 
     /** @throws LockedException if another lock forbids it */
-    RepositoryLock(Target target, RepositoryKey key, boolean exclusive) throws IOException {
-        this.target = target;
-        this.key = key;
+    RepositoryLock(RepositoryFiles files, boolean exclusive) throws IOException {
+        this.files = files;
+        this.target = files.target();
         this.exclusive = exclusive;
         checkOthers();
         write();
         try {
-            // Another one may have looked before this lock was there.
+            // Another process may have looked before this lock was there.
             checkOthers();
         } catch (IOException e) {
             close();
@@ -52,40 +52,47 @@ final class RepositoryLock implements AutoCloseable {
 
     private void checkOthers() throws IOException {
         for (String other : target.list(DIRECTORY)) {
-            Optional<byte[]> file = other.equals(name) ? Optional.empty() : target.read(DIRECTORY + "/" + other);
-            Optional<byte[]> content = file.flatMap(bytes -> key.decrypt(bytes, 0, -1));
-            if (content.isPresent()) {
-                JsonNode lock = JSON.readTree(content.get());
-                Instant time = OffsetDateTime.parse(lock.path("time").asText()).toInstant();
-                boolean conflicts = exclusive || lock.path("exclusive").asBoolean();
-                if (conflicts && time.isAfter(Instant.now().minus(VOID_AFTER))) {
-                    throw new LockedException(
-                            "the repository " + target + " is locked by "
-                                    + lock.path("username").asText() + " on "
-                                    + lock.path("hostname").asText() + " since " + time
-                                    + "; try again when that has ended, or remove a lock that was left over with 'restic unlock'");
+            String path = DIRECTORY + "/" + other;
+            Optional<LockFile> lock = other.equals(name) ? Optional.empty() : files.read(path, LockFile.class);
+            if (lock.isPresent() && (exclusive || lock.get().exclusive())) {
+                Instant end =
+                        OffsetDateTime.parse(lock.get().time()).toInstant().plus(LEASE);
+                if (end.isAfter(Instant.now())) {
+                    throw new LockedException("the repository " + target + " is locked by "
+                            + lock.get().username() + " on " + lock.get().hostname()
+                            + "; try again later. If that process has died, its lock expires at " + end);
                 }
+                target.delete(path);
             }
         }
     }
 
     private void write() throws IOException {
-        byte[] content = JSON.createObjectNode()
-                .put("time", Instant.now().toString())
-                .put("exclusive", exclusive)
-                .put("hostname", "moorage")
-                .put("username", "moorage")
-                .put("pid", ProcessHandle.current().pid())
-                .toString()
-                .getBytes(StandardCharsets.UTF_8);
-        byte[] encrypted = key.encrypt(content);
-        name = Repository.sha256(encrypted, encrypted.length);
-        target.write(DIRECTORY + "/" + name, encrypted);
+        Instant now = Instant.now();
+        name = files.write(
+                DIRECTORY,
+                new LockFile(
+                        now.toString(),
+                        exclusive,
+                        "moorage",
+                        "moorage",
+                        ProcessHandle.current().pid()));
+        writtenAt = now;
+    }
+
+    /** @throws LockedException if the lock has expired or was removed, so that another process may have changed the repository */
+    synchronized void checkHeld() throws IOException {
+        if (Instant.now().isAfter(writtenAt.plus(LEASE).minus(RENEWAL))
+                || target.read(DIRECTORY + "/" + name).isEmpty()) {
+            throw new LockedException(
+                    "the lock of the repository " + target + " has expired or was removed; try again");
+        }
     }
 
     private synchronized void renew() {
         String former = name;
         try {
+            checkHeld();
             write();
             target.delete(DIRECTORY + "/" + former);
         } catch (IOException e) {
@@ -94,8 +101,12 @@ final class RepositoryLock implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() throws IOException {
+    public synchronized void close() {
         renewals.shutdownNow();
-        target.delete(DIRECTORY + "/" + name);
+        try {
+            target.delete(DIRECTORY + "/" + name);
+        } catch (IOException e) {
+            LOG.warn("cannot remove the lock of the repository; it expires within 30 minutes: {}", e.getMessage());
+        }
     }
 }

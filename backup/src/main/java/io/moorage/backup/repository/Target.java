@@ -2,11 +2,27 @@ package io.moorage.backup.repository;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Where the files of a repository are. Names have parts separated by "/". Thread-safe. */
 interface Target extends Closeable {
+    /** Names of the files in a repository's directories: the SHA-256 of their content. */
+    Pattern FILE_NAME = Pattern.compile("[0-9a-f]{64}");
+
+    /** HTTP status of a read that begins at or after the end of a file. */
+    int RANGE_NOT_SATISFIABLE = 416;
+
+    /** The protection against deletion that a target gives to every new file. */
+    interface ObjectLock {
+        /** Returns the default retention period. */
+        int days();
+
+        /** Protects a file at least until a time. */
+        void extend(String name, Instant until) throws IOException;
+    }
 
     /** Returns the content of a file; empty if it does not exist. */
     Optional<byte[]> read(String name) throws IOException;
@@ -28,8 +44,21 @@ interface Target extends Closeable {
     /** Deletes a file; does nothing if it does not exist. */
     void delete(String name) throws IOException;
 
-    /** Returns the names, without their directories, of all files below a directory. */
-    List<String> list(String directory) throws IOException;
+    /** Returns the paths of all files below a directory. */
+    List<String> listPaths(String directory) throws IOException;
+
+    /** Returns the names of the repository's files below a directory. Omits temporary and foreign files, such as .DS_Store. */
+    default List<String> list(String directory) throws IOException {
+        return listPaths(directory).stream()
+                .map(path -> path.substring(path.lastIndexOf('/') + 1))
+                .filter(FILE_NAME.asMatchPredicate())
+                .toList();
+    }
+
+    /** Returns the object lock; empty if the target has none. */
+    default Optional<ObjectLock> objectLock() throws IOException {
+        return Optional.empty();
+    }
 
     /** The URL, for messages. */
     @Override

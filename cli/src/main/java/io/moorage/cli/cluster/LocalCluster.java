@@ -57,11 +57,10 @@ public final class LocalCluster {
     private static final String CREDENTIALS = "credentials";
     private static final String CURL_CONFIG = "curlrc";
     private static final String CA = "ca.crt";
-    /** The password of backups, which `moorage backup` writes. */
+    /** The password of backups, which `moorage backup` writes. It is not deleted with the cluster, because the backups outlive that. */
     public static final String BACKUP_KEY = "backup.key";
 
     private static final Set<String> ENTRIES = Set.of(
-            BACKUP_KEY,
             ClusterFile.NAME,
             LOCK,
             Kubeconfig.FILE,
@@ -112,7 +111,7 @@ public final class LocalCluster {
         return Files.exists(directory.resolve(ClusterFile.NAME));
     }
 
-    /** @throws Failure unless the directory is missing, empty, or a cluster's */
+    /** @throws Failure unless the directory is missing, empty except for the key of backups, or a cluster's */
     public static void checkUsable(Path directory) throws IOException {
         if (Files.exists(directory) && !Files.isDirectory(directory)) {
             throw Failure.usage(directory + " is not a directory; name another one with --data");
@@ -121,8 +120,8 @@ public final class LocalCluster {
             return;
         }
         try (var entries = Files.list(directory)) {
-            Optional<Path> foreign = entries.filter(
-                            entry -> !entry.getFileName().toString().equals(LOCK))
+            Optional<Path> foreign = entries.filter(entry -> !Set.of(LOCK, BACKUP_KEY)
+                            .contains(entry.getFileName().toString()))
                     .findFirst();
             if (foreign.isPresent()) {
                 throw Failure.of(

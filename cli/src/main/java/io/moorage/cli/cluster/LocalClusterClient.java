@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -92,8 +93,19 @@ public final class LocalClusterClient {
         return kubernetes(ApiRequest.of("GET", path));
     }
 
-    /** Returns a resource; empty if it does not exist. */
-    public Optional<JsonNode> find(String path) throws IOException {
+    private static String path(JsonNode resource) {
+        String version = resource.path("apiVersion").asText();
+        return (version.contains("/") ? "/apis/" : "/api/") + version + "/namespaces/default/"
+                + resource.path("kind").asText().toLowerCase(Locale.ROOT) + "s/"
+                + resource.at("/metadata/name").asText();
+    }
+
+    /** Returns the cluster's resource of the same kind and name; empty if there is none. */
+    public Optional<JsonNode> find(JsonNode resource) throws IOException {
+        return find(path(resource));
+    }
+
+    private Optional<JsonNode> find(String path) throws IOException {
         try {
             return Optional.of(get(path));
         } catch (Failure e) {
@@ -105,46 +117,61 @@ public final class LocalClusterClient {
     }
 
     /** Creates or changes a resource. */
+    public void apply(JsonNode resource) throws IOException {
+        apply(path(resource), resource);
+    }
+
+    /** Creates a resource, or changes some of its fields. */
     public void apply(String path, Object resource) throws IOException {
         kubernetes(ApiRequest.of("PATCH", path + "?fieldManager=moorage&force=true")
                 .json(resource)
                 .header("Content-Type", "application/apply-patch+yaml"));
     }
 
+    public void removeFromSpec(JsonNode resource, String field) throws IOException {
+        kubernetes(ApiRequest.of("PATCH", path(resource))
+                .json(List.of(Map.of("op", "remove", "path", "/spec/" + field)))
+                .header("Content-Type", "application/json-patch+json"));
+    }
+
+    public void delete(JsonNode resource) throws IOException {
+        kubernetes(ApiRequest.of("DELETE", path(resource)));
+    }
+
     /**
-     * Waits until a resource is ready, however long that takes.
+     * Waits until a resource is ready or has failed, however long that takes, and returns it with its status.
      *
-     * @param failures reasons for which it is not ready that end the wait, and delete the resource
-     * @throws Failure if it is not ready for one of them
+     * @param failures reasons of any condition that end the wait
      */
-    public JsonNode awaitReady(String path, List<String> failures) throws IOException {
+    public JsonNode awaitOutcome(JsonNode resource, List<String> failures) throws IOException {
         while (true) {
-            JsonNode resource = get(path);
-            JsonNode ready = ready(resource);
-            if (ready.path("status").asText().equals("True")) {
-                return resource;
-            }
-            if (failures.contains(ready.path("reason").asText())) {
-                kubernetes(ApiRequest.of("DELETE", path));
-                throw Failure.of(ExitCode.FAILED, ready.path("message").asText());
+            JsonNode present = get(path(resource));
+            if (isTrue(present, "Ready")
+                    || present.at("/status/conditions").findValuesAsText("reason").stream()
+                            .anyMatch(failures::contains)) {
+                return present;
             }
             checkProcesses();
             pause();
         }
     }
 
-    private static JsonNode ready(JsonNode resource) {
+    /** Returns a condition of a resource; a missing node if it has none of this type. */
+    public static JsonNode condition(JsonNode resource, String type) {
         for (JsonNode condition : resource.at("/status/conditions")) {
-            if (condition.path("type").asText().equals("Ready")) {
+            if (condition.path("type").asText().equals(type)) {
                 return condition;
             }
         }
         return MissingNode.getInstance();
     }
 
-    /** What the condition Ready of a resource says. */
-    public static String readyMessage(JsonNode resource) {
-        return ready(resource).path("message").asText();
+    public static boolean isTrue(JsonNode resource, String conditionType) {
+        return condition(resource, conditionType).path("status").asText().equals("True");
+    }
+
+    public static String message(JsonNode resource, String conditionType) {
+        return condition(resource, conditionType).path("message").asText();
     }
 
     private List<Pod> pods() throws IOException {

@@ -1,30 +1,36 @@
 package io.moorage.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.moorage.backup.Maintenance;
 import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.repository.Repository;
+import io.moorage.backup.repository.Repository.Access;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
+import io.moorage.cli.Failure;
 import io.moorage.cli.Table;
+import io.moorage.cli.Units;
 import io.moorage.cli.cluster.LocalClusterClient;
+import io.moorage.crds.Moorage;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
         name = "backup",
-        description = "Copies volumes of the local cluster to another place, and lists such copies.",
-        subcommands = {BackupCommands.Create.class, BackupCommands.Ls.class})
+        description = "Copies volumes of the local cluster to another place, and lists and verifies such copies.",
+        subcommands = {BackupCommands.Create.class, BackupCommands.Ls.class, BackupCommands.Verify.class})
 public final class BackupCommands extends CliCommand.Group {
-    private static final String BACKUPS = "/apis/moorage.io/v1beta1/namespaces/default/backups/";
-
     @Command(
             name = "create",
             description = {
@@ -35,7 +41,7 @@ public final class BackupCommands extends CliCommand.Group {
             })
     static final class Create extends CliCommand {
         private static final DateTimeFormatter SUFFIX =
-                DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").withZone(ZoneOffset.UTC);
+                DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss-SSS").withZone(ZoneOffset.UTC);
 
         @Parameters(paramLabel = "VOLUME", description = "name of the volume")
         private String volume;
@@ -48,21 +54,23 @@ public final class BackupCommands extends CliCommand.Group {
             LocalClusterClient cluster = new LocalClusterClient(session.cluster());
             repository.createPassword(session);
             String name = volume + "-" + SUFFIX.format(Instant.now());
-            cluster.apply(
-                    BACKUPS + name,
-                    Map.of(
-                            "apiVersion",
-                            "moorage.io/v1beta1",
-                            "kind",
-                            "Backup",
-                            "metadata",
-                            Map.of("name", name),
-                            "spec",
-                            Map.of(
-                                    "source", Map.of("volumeRef", Map.of("name", volume)),
-                                    "repository", repository.share(session, cluster))));
-            JsonNode backup = cluster.awaitReady(BACKUPS + name, List.of("CopyFailed", "SourceNotReady"));
-            session.printAnswer(backup.path("status"), LocalClusterClient.readyMessage(backup));
+            ObjectNode resource = RestorePlan.resource("Backup", name);
+            resource.withObject("/spec/source/volumeRef").put("name", volume);
+            resource.withObject("/spec").set("repository", repository.field("backup"));
+            cluster.apply(repository.secret(session, "backup"));
+            cluster.apply(resource);
+            JsonNode backup =
+                    cluster.awaitOutcome(resource, List.of("CopyFailed", "SourceNotReady", "DeadlineExceeded"));
+            if (!LocalClusterClient.isTrue(backup, Moorage.READY)) {
+                cluster.delete(resource);
+                throw Failure.of(ExitCode.FAILED, LocalClusterClient.message(backup, Moorage.READY));
+            }
+            if (LocalClusterClient.isTrue(backup, Moorage.DEGRADED)) {
+                throw Failure.of(
+                        ExitCode.FAILED,
+                        "Backup " + name + " was stored, but " + LocalClusterClient.message(backup, Moorage.DEGRADED));
+            }
+            session.printAnswer(backup.path("status"), LocalClusterClient.message(backup, Moorage.READY));
             return ExitCode.DONE;
         }
     }
@@ -74,7 +82,7 @@ public final class BackupCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            try (Repository repository = options.open(session)) {
+            try (Repository repository = options.open(session, Access.INSPECT)) {
                 List<StoredBackup> backups = repository.backups();
                 if (session.json()) {
                     session.printJson(Map.of(
@@ -95,6 +103,37 @@ public final class BackupCommands extends CliCommand.Group {
                         backup.hostname(),
                         backup.id().substring(0, 8)));
                 session.print(table);
+                return ExitCode.DONE;
+            }
+        }
+    }
+
+    @Command(
+            name = "verify",
+            description = "Reads all data of a repository, and lists the files that cannot be restored.")
+    static final class Verify extends CliCommand {
+        @Mixin
+        private RepositoryOptions options;
+
+        @Option(
+                names = "--repair",
+                description = "mark damaged data as missing, so that the next backup stores it again")
+        private boolean repair;
+
+        @Override
+        protected ExitCode run() throws IOException {
+            try (Repository repository = options.open(session, repair ? Access.MAINTAIN : Access.READ)) {
+                Optional<String> damage =
+                        new Maintenance(repository).verify(repair, file -> session.warn("damaged: " + file));
+                if (damage.isPresent()) {
+                    throw Failure.of(
+                            ExitCode.FAILED,
+                            damage.get() + (repair ? ". Make" : ". Run this command with --repair, then make")
+                                    + " a backup: it stores the lost data again if the volume still has it");
+                }
+                int backups = repository.backups().size();
+                session.printAnswer(
+                        Map.of("backups", backups), "found no damage in " + Units.count(backups, "backup", "backups"));
                 return ExitCode.DONE;
             }
         }

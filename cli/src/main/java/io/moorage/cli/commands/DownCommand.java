@@ -5,6 +5,8 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.cluster.LocalCluster;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -35,6 +37,10 @@ public final class DownCommand extends CliCommand {
             cluster.stop(checked, session::warn);
             if (deleteData) {
                 cluster.delete();
+                Path key = cluster.directory().resolve(LocalCluster.BACKUP_KEY);
+                if (Files.exists(key)) {
+                    session.info(key + " is kept: without it, the backups cannot be decrypted");
+                }
             }
         }
         session.printAnswer(

@@ -1,13 +1,15 @@
 package io.moorage.cli.commands;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.RepositoryException;
 import io.moorage.backup.repository.TargetLocation;
+import io.moorage.backup.repository.TargetLocation.Credential;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
 import io.moorage.cli.cluster.LocalCluster;
-import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,31 +17,30 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Base64;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import picocli.CommandLine.Option;
 
-/** Options that name a repository with backups. Its access key comes from the environment, as for the AWS tools. */
+/** Options that name a repository with backups. Its credentials come from the environment, as for the tools of AWS and Azure. */
 final class RepositoryOptions {
     private static final String KEY_FILE = LocalCluster.BACKUP_KEY;
     private static final int KEY_BYTES = 32;
-    private static final String KEY_ID = "AWS_ACCESS_KEY_ID";
-    private static final String SECRET_KEY = "AWS_SECRET_ACCESS_KEY";
-    private static final String CA_FILE = "AWS_CA_BUNDLE";
 
     @Option(
             names = {"--from", "--to"},
             required = true,
             paramLabel = "URL",
-            description = "where the backups are: s3://bucket/prefix, gs://bucket/prefix or file:///directory." + " $"
-                    + KEY_ID + " and $" + SECRET_KEY + " are the access key of an object store, $" + CA_FILE
-                    + " names a file with its CA certificates")
+            description =
+                    "where the backups are: " + TargetLocation.URL_FORMS + ". Credentials are in $AWS_ACCESS_KEY_ID and"
+                            + " $AWS_SECRET_ACCESS_KEY, or in $AZURE_STORAGE_ACCOUNT and $AZURE_STORAGE_KEY")
     private String url;
 
-    @Option(names = "--endpoint", paramLabel = "URL", description = "object store, if it is not Amazon's or Google's")
+    @Option(
+            names = "--endpoint",
+            paramLabel = "URL",
+            description = "object store, if it is not Amazon's, Google's or Microsoft's")
     private String endpoint;
 
     @Option(names = "--region", paramLabel = "NAME", description = "region of the bucket")
@@ -79,58 +80,62 @@ final class RepositoryOptions {
         }
     }
 
-    Repository open(Session session) throws IOException {
-        Optional<TargetLocation.Credentials> credentials = session.variable(KEY_ID)
-                .map(id -> new TargetLocation.Credentials(
-                        id, session.variable(SECRET_KEY).orElse("")));
+    /** Opens the repository, and warns if some of its backups cannot be listed. */
+    Repository open(Session session, Repository.Access access) throws IOException {
+        TargetLocation location = new TargetLocation(
+                url, Optional.ofNullable(endpoint), Optional.ofNullable(region), credentials(session));
         try {
-            return Repository.open(
-                    new TargetLocation(
-                            url,
-                            Optional.ofNullable(endpoint),
-                            Optional.ofNullable(region),
-                            credentials,
-                            caCertificates(session)),
-                    password(session));
+            Repository repository = Repository.open(location, password(session), access);
+            repository.damagedMetadata().ifPresent(session::warn);
+            return repository;
         } catch (RepositoryException e) {
             throw Failure.of(ExitCode.FAILED, e.getMessage(), e);
         }
     }
 
-    private static Optional<String> caCertificates(Session session) throws IOException {
-        Optional<Path> file = session.file(CA_FILE);
-        return file.isEmpty() ? Optional.empty() : Optional.of(Files.readString(file.get()));
+    private Map<Credential, String> credentials(Session session) throws IOException {
+        Map<Credential, String> values = new EnumMap<>(Credential.class);
+        for (Credential credential : Credential.values()) {
+            Optional<String> value = session.variable(credential.variable());
+            if (value.isPresent() && credential.appliesTo(url)) {
+                values.put(
+                        credential,
+                        credential == Credential.CA_CERTIFICATES
+                                ? Files.readString(
+                                        session.file(credential.variable()).orElseThrow())
+                                : value.get());
+            }
+        }
+        return values;
     }
 
     /**
-     * Gives the operator of the local cluster what it needs to open the repository.
+     * Returns the Secret with which an operator opens the repository.
      *
-     * @return the field {@code repository} of a resource
+     * @param command begins its name, so that a backup with a wrong key does not replace the Secret of a restored schedule
      */
-    Map<String, Object> share(Session session, LocalClusterClient cluster) throws IOException {
-        Map<String, String> entries = new HashMap<>();
-        entries.put("key", password(session));
-        session.variable(KEY_ID).ifPresent(id -> entries.put("accessKeyId", id));
-        session.variable(SECRET_KEY).ifPresent(secret -> entries.put("secretAccessKey", secret));
-        caCertificates(session).ifPresent(pem -> entries.put("ca.crt", pem));
-        String secret = "backup-" + UUID.nameUUIDFromBytes((url + " " + endpoint).getBytes(StandardCharsets.UTF_8));
-        cluster.apply(
-                "/api/v1/namespaces/default/secrets/" + secret,
-                Map.of(
-                        "apiVersion",
-                        "v1",
-                        "kind",
-                        "Secret",
-                        "metadata",
-                        Map.of("name", secret),
-                        "stringData",
-                        entries));
-        Map<String, Object> repository = new LinkedHashMap<>();
-        repository.put("url", url);
-        repository.put("keySecretRef", Map.of("name", secret));
-        if (entries.containsKey("accessKeyId")) {
-            repository.put("credentialsSecretRef", Map.of("name", secret));
-        }
+    ObjectNode secret(Session session, String command) throws IOException {
+        ObjectNode secret =
+                JsonNodeFactory.instance.objectNode().put("apiVersion", "v1").put("kind", "Secret");
+        secret.putObject("metadata").put("name", secretName(command));
+        ObjectNode data = secret.putObject("data").put("key", base64(password(session)));
+        credentials(session).forEach((credential, value) -> data.put(credential.entry(), base64(value)));
+        return secret;
+    }
+
+    private String secretName(String command) {
+        return command + "-" + UUID.nameUUIDFromBytes((url + " " + endpoint).getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String base64(String text) {
+        return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns the field {@code repository} of a resource, which refers to {@link #secret}. */
+    ObjectNode field(String command) {
+        ObjectNode repository = JsonNodeFactory.instance.objectNode().put("url", url);
+        repository.putObject("keySecretRef").put("name", secretName(command));
+        repository.putObject("credentialsSecretRef").put("name", secretName(command));
         if (endpoint != null) {
             repository.put("endpoint", endpoint);
         }

@@ -3,7 +3,7 @@ package io.moorage.cli.commands;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
-import io.moorage.backup.VolumeRestore;
+import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.cli.CliCommand;
@@ -11,13 +11,20 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
+import io.moorage.cli.commands.RestorePlan.PlannedResource;
+import io.moorage.crds.Moorage;
+import io.moorage.operator.backup.VolumeRestores;
+import io.moorage.operator.backup.VolumeRestores.RestoreState;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -27,11 +34,12 @@ import picocli.CommandLine.Option;
         description = {
             "Restores volumes from their backups into the local cluster, which may be new.",
             "",
-            "Each volume is created with the settings that it had. Existing volumes are never changed. In other clusters, create a"
-                    + " Volume with spec.restoreFrom."
+            "Each volume is created with the settings that it had. Without --volume and --prefix, users and backup schedules are"
+                    + " created too. Existing resources are never changed. For other clusters, use --manifests."
         })
 public final class RestoreCommand extends CliCommand {
-    private static final String VOLUMES = "/apis/moorage.io/v1beta1/namespaces/default/volumes/";
+    private static final String DAMAGED = RestoreState.DAMAGED.reason();
+    private static final String FAILED = RestoreState.FAILED.reason();
     private static final YAMLMapper YAML = new YAMLMapper();
 
     @Mixin
@@ -54,72 +62,168 @@ public final class RestoreCommand extends CliCommand {
             names = "--prefix",
             paramLabel = "KEYS",
             description = "only files whose names begin with this, such as docs/")
-    private String prefix;
+    private String prefix = "";
 
     @Option(names = "--dry-run", description = "only print what would be restored")
     private boolean dryRun;
+
+    @Option(
+            names = "--resume-schedules",
+            description = "do not suspend restored backup schedules; use it if the original cluster is gone")
+    private boolean resumeSchedules;
+
+    @Option(
+            names = "--manifests",
+            paramLabel = "CLUSTER",
+            description =
+                    "only print the resources that restore into this StorageCluster, for `kubectl create -f -`; they contain the key")
+    private String manifestsFor;
 
     @Override
     protected ExitCode run() throws IOException {
         if (as != null && volume == null) {
             throw Failure.usage("--as names one volume; say with --volume which backup it gets");
         }
-        LocalClusterClient cluster = new LocalClusterClient(session.cluster());
-        List<JsonNode> resources = new ArrayList<>();
-        List<String> plan = new ArrayList<>();
-        try (Repository repository = options.open(session)) {
-            for (StoredBackup backup : chosen(repository)) {
-                ObjectNode resource = (ObjectNode) YAML.readTree(new VolumeRestore(repository, backup).resource());
-                resources.add(resource);
-                prepare(resource, backup, cluster);
-                plan.add("volume " + resource.at("/metadata/name").asText() + " from the backup of " + backup.at());
+        if (manifestsFor != null && session.json()) {
+            throw Failure.usage("--manifests prints YAML; omit --json");
+        }
+        RestorePlan plan = plan();
+        boolean isEverything = volume == null && prefix.isEmpty();
+        List<PlannedResource> resources = new ArrayList<>(plan.volumes());
+        plan.others(resumeSchedules).stream()
+                .filter(other -> isEverything || other.kind().equals("Secret"))
+                .forEach(resources::add);
+        List<String> problems = new ArrayList<>(plan.losses());
+        if (manifestsFor != null) {
+            printManifests(resources);
+        } else {
+            LocalClusterClient cluster = new LocalClusterClient(session.cluster());
+            fitVolumes(plan.volumes(), cluster);
+            List<String> created = create(resources, cluster);
+            if (!dryRun) {
+                for (PlannedResource each : plan.volumes()) {
+                    new Steps(session)
+                            .run(
+                                    "filling volume " + each.name(),
+                                    () -> await(each, cluster).ifPresent(problems::add));
+                }
+            }
+            if (session.json() && problems.isEmpty()) {
+                session.printJson(Map.of("dryRun", dryRun, "resources", created));
             }
         }
-        for (JsonNode resource : resources) {
-            String name = resource.at("/metadata/name").asText();
-            if (cluster.find(VOLUMES + name).isPresent()) {
-                throw Failure.of(
-                        ExitCode.CONFLICT,
-                        "volume '" + name + "' exists, and nothing was restored; restore under another name with"
-                                + " --volume and --as");
-            }
-        }
-        plan.forEach(line -> session.info((dryRun ? "would restore " : "restoring ") + line));
-        if (!dryRun) {
-            restore(resources, cluster);
+        if (!problems.isEmpty()) {
+            throw Failure.of(ExitCode.FAILED, String.join("\n", problems));
         }
         return ExitCode.DONE;
     }
 
-    private void restore(List<JsonNode> resources, LocalClusterClient cluster) throws IOException {
-        Map<String, Object> repository = options.share(session, cluster);
-        for (JsonNode resource : resources) {
-            ((ObjectNode) resource.at("/spec/restoreFrom")).set("repository", YAML.valueToTree(repository));
-            cluster.apply(VOLUMES + resource.at("/metadata/name").asText(), resource);
+    /** Plans to restore the latest backup of each volume that was asked for. */
+    private RestorePlan plan() throws IOException {
+        Instant latest = latest();
+        RestorePlan plan =
+                new RestorePlan(manifestsFor == null ? LocalCluster.NAME : manifestsFor, options.field("restore"));
+        try (Repository repository = options.open(session, Repository.Access.INSPECT)) {
+            // In access order, so that the newest backup comes last.
+            Map<String, StoredBackup> byVolume = new LinkedHashMap<>(16, 0.75f, true);
+            for (StoredBackup backup : repository.backups()) {
+                backup.tag(VolumeBackup.VOLUME)
+                        .filter(saved -> (volume == null || volume.equals(saved))
+                                && !backup.at().isAfter(latest))
+                        .ifPresent(saved -> byVolume.put(saved, backup));
+            }
+            if (byVolume.isEmpty()) {
+                throw Failure.of(
+                        ExitCode.NOT_FOUND,
+                        "there is no such backup; `" + session.moorage() + " backup ls` shows which there are");
+            }
+            for (Map.Entry<String, StoredBackup> each : byVolume.entrySet()) {
+                plan.add(repository, each.getValue(), as == null ? each.getKey() : as, prefix);
+            }
         }
-        Steps steps = new Steps(session);
-        for (JsonNode resource : resources) {
-            String name = resource.at("/metadata/name").asText();
-            steps.run("filling volume " + name, () -> cluster.awaitReady(VOLUMES + name, List.of()));
+        if (plan.volumes().isEmpty()) {
+            throw Failure.of(
+                    ExitCode.NOT_FOUND,
+                    "no saved key begins with --prefix '" + prefix + "'; check it, or try an older backup with --at");
+        }
+        return plan;
+    }
+
+    private void printManifests(List<PlannedResource> resources) throws IOException {
+        List<JsonNode> items = new ArrayList<>(List.of(options.secret(session, "restore")));
+        for (PlannedResource each : resources) {
+            session.info("printing " + each);
+            items.add(each.resource());
+        }
+        for (JsonNode item : items) {
+            session.print(YAML.writeValueAsString(item).stripTrailing());
         }
     }
 
-    /** The latest backup of each volume that was asked for. */
-    private Iterable<StoredBackup> chosen(Repository repository) throws IOException {
-        Instant latest = latest();
-        Map<String, StoredBackup> byVolume = new LinkedHashMap<>();
-        for (StoredBackup backup : repository.backups()) {
-            String saved = BackupCommands.volumeOf(backup);
-            if ((volume == null || volume.equals(saved)) && !backup.at().isAfter(latest)) {
-                byVolume.put(saved, backup);
+    /** Checks that the names of the volumes are free, and lowers their replicas to what the cluster can hold. */
+    private void fitVolumes(List<PlannedResource> volumes, LocalClusterClient cluster) throws IOException {
+        int nodes = cluster.nodes().orElse(1);
+        Set<String> deleted = new HashSet<>();
+        session.client()
+                .get("/storage/volumes?deleted=true")
+                .path("items")
+                .forEach(item -> deleted.add(item.path("name").asText()));
+        for (PlannedResource each : volumes) {
+            String remedy = ", and nothing was restored; restore under another name with --volume and --as";
+            if (cluster.find(each.resource()).isPresent()) {
+                throw Failure.of(ExitCode.CONFLICT, "volume '" + each.name() + "' exists" + remedy);
+            }
+            // A new Volume would adopt that data instead of the backup.
+            if (deleted.contains(each.name())) {
+                throw Failure.of(
+                        ExitCode.CONFLICT,
+                        "the data of the deleted volume '" + each.name() + "' is still stored" + remedy
+                                + ", or discard that data with `" + session.moorage() + " volume rm --force "
+                                + each.name() + "`");
+            }
+            ObjectNode settings = each.resource().withObject("/spec");
+            if (settings.path("replicas").asInt(3) > nodes) {
+                settings.put("replicas", nodes - 1 + nodes % 2);
             }
         }
-        if (byVolume.isEmpty()) {
-            throw Failure.of(
-                    ExitCode.NOT_FOUND,
-                    "there is no such backup; `" + session.moorage() + " backup ls` shows which there are");
+    }
+
+    /** Creates the resources that do not exist, unless this is a dry run, and returns them as KIND/NAME. */
+    private List<String> create(List<PlannedResource> resources, LocalClusterClient cluster) throws IOException {
+        if (!dryRun) {
+            cluster.apply(options.secret(session, "restore"));
         }
-        return byVolume.values();
+        List<String> created = new ArrayList<>();
+        for (PlannedResource each : resources) {
+            if (cluster.find(each.resource()).isPresent()) {
+                session.info(each.kind() + " " + each.name() + " exists and stays as it is");
+                continue;
+            }
+            session.info((dryRun ? "would restore " : "restoring ") + each);
+            created.add(each.kind() + "/" + each.name());
+            if (!dryRun) {
+                cluster.apply(each.resource());
+            }
+        }
+        return created;
+    }
+
+    /** Waits until a volume is filled, and returns what went wrong. Puts what is left of a damaged backup into service. */
+    private static Optional<String> await(PlannedResource volume, LocalClusterClient cluster) throws IOException {
+        JsonNode outcome = cluster.awaitOutcome(volume.resource(), List.of(FAILED, DAMAGED, Moorage.NOT_SUPPORTED));
+        if (LocalClusterClient.isTrue(outcome, Moorage.READY)) {
+            return Optional.empty();
+        }
+        String problem = "volume " + volume.name() + ": " + LocalClusterClient.message(outcome, Moorage.READY);
+        if (!LocalClusterClient.condition(outcome, Moorage.PROGRESSING)
+                .path("reason")
+                .asText()
+                .equals(DAMAGED)) {
+            return Optional.of(problem + ". The cluster keeps trying; `moorage volume show` tells how far it is");
+        }
+        cluster.removeFromSpec(volume.resource(), "restoreFrom");
+        cluster.awaitOutcome(volume.resource(), List.of());
+        return Optional.of(problem.replace(VolumeRestores.DAMAGE_REMEDY, ". An older backup (--at) may have them"));
     }
 
     private Instant latest() {
@@ -127,24 +231,6 @@ public final class RestoreCommand extends CliCommand {
             return at == null ? Instant.MAX : Instant.parse(at);
         } catch (DateTimeException e) {
             throw Failure.usage("--at '" + at + "' is not a time such as 2026-12-24T18:00:00Z");
-        }
-    }
-
-    /** Changes the saved resource to one of this cluster that is filled from the backup. */
-    private void prepare(ObjectNode resource, StoredBackup backup, LocalClusterClient cluster) throws IOException {
-        String saved = BackupCommands.volumeOf(backup);
-        ((ObjectNode) resource.path("metadata")).put("name", as == null ? saved : as);
-        ObjectNode spec = (ObjectNode) resource.path("spec");
-        spec.putObject("clusterRef").put("name", LocalCluster.NAME);
-        int nodes = cluster.nodes().orElse(1);
-        if (spec.path("replicas").asInt() > nodes) {
-            spec.put("replicas", nodes - 1 + nodes % 2);
-        }
-        ObjectNode source = spec.putObject("restoreFrom")
-                .put("volume", saved)
-                .put("at", backup.at().toString());
-        if (prefix != null) {
-            source.put("prefix", prefix);
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.moorage.client.transfer;
 
 import com.google.common.util.concurrent.ListenableFuture;
-import com.google.protobuf.ByteString;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
@@ -12,6 +11,7 @@ import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
@@ -25,7 +25,6 @@ import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.Volume;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,9 +40,6 @@ import java.util.concurrent.TimeUnit;
  */
 public final class UnreadableSearch {
     private static final long TIMEOUT_SECONDS = 30;
-    /** The order of keys in a volume: unsigned UTF-8 bytes. */
-    private static final Comparator<String> BYTE_ORDER =
-            Comparator.comparing(ByteString::copyFromUtf8, ByteString.unsignedLexicographicalComparator());
 
     private final VolumeRef volume;
     private final GroupCalls calls;
@@ -152,7 +148,7 @@ public final class UnreadableSearch {
         String next = answers.stream()
                 .map(ListIncompleteResponse::getNext)
                 .filter(key -> !key.isEmpty())
-                .min(BYTE_ORDER)
+                .min(StoreLimits.KEY_ORDER)
                 .orElse("");
         Map<String, Entry> common = byKey(answers.get(0));
         for (ListIncompleteResponse answer : answers.subList(1, answers.size())) {
@@ -162,7 +158,7 @@ public final class UnreadableSearch {
         return new UnreadableEntries(
                 common.values().stream()
                         .filter(entry -> entry.getExtentsCount() > 0)
-                        .filter(entry -> next.isEmpty() || BYTE_ORDER.compare(entry.getKey(), next) <= 0)
+                        .filter(entry -> next.isEmpty() || StoreLimits.KEY_ORDER.compare(entry.getKey(), next) <= 0)
                         .toList(),
                 next,
                 silent);

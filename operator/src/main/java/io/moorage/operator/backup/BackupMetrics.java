@@ -38,7 +38,7 @@ final class BackupMetrics {
                 .description("For how long backups have been due that are not complete; 0 if there are none")
                 .register(registry);
         degraded = MultiGauge.builder("moorage.backup.degraded")
-                .description("1 if a backup was given up, or the repository has damaged data, 0 if not")
+                .description("1 if a backup was given up or lacks files, or the repository has damaged data, 0 if not")
                 .register(registry);
     }
 

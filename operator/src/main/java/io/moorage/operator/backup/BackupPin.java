@@ -78,6 +78,13 @@ final class BackupPin implements AutoCloseable {
     @Override
     public void close() throws Exception {
         renewal.close();
-        submit(Command.newBuilder().setReleasePin(ReleasePin.newBuilder().setName(name)));
+        try {
+            submit(Command.newBuilder().setReleasePin(ReleasePin.newBuilder().setName(name)));
+        } catch (MoorageException e) {
+            LOG.debug(
+                    "cannot release the pin of a backup of volume {}; it will expire: {}",
+                    volume.name(),
+                    e.getMessage());
+        }
     }
 }

@@ -1,9 +1,7 @@
 package io.moorage.operator.backup;
 
-import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.utils.Serialization;
 import io.javaoperatorsdk.operator.api.config.informer.Informer;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
@@ -18,7 +16,7 @@ import io.moorage.crds.Backup;
 import io.moorage.crds.Backup.BackupStatus;
 import io.moorage.crds.BackupStatusBuilder;
 import io.moorage.crds.Moorage;
-import io.moorage.crds.Volume;
+import io.moorage.crds.Snapshot.SnapshotStatus;
 import io.moorage.operator.backup.BackupState.NotReadyException;
 import io.moorage.operator.backup.CopyTasks.CopyTask;
 import io.moorage.operator.common.ClusterClients;
@@ -59,8 +57,10 @@ public final class BackupReconciler implements Reconciler<Backup> {
     static final String GIVEN_UP = "DeadlineExceeded";
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
-    /** Leaves the disks and networks of the cluster to its users. */
-    private static final double BYTES_PER_SECOND = 200e6;
+    /** Most incremental backups end within seconds, and the command line waits for them. */
+    private static final Duration QUICK_POLL_INTERVAL = Duration.ofMillis(250);
+
+    private static final Duration QUICK_POLL_PERIOD = Duration.ofSeconds(10);
 
     private static final int SHOWN_KEYS = 100;
 
@@ -159,7 +159,11 @@ public final class BackupReconciler implements Reconciler<Backup> {
         }
         Explanation progress = new Explanation(
                 "Copying", tasks.find(uid).map(CopyTask::progress).orElse("has begun"));
-        return write(backup, conditions(backup, status, progress, progress, now), POLL_INTERVAL);
+        boolean isYoung = task.map(CopyTask::age).orElse(Duration.ZERO).compareTo(QUICK_POLL_PERIOD) < 0;
+        return write(
+                backup,
+                conditions(backup, status, progress, progress, now),
+                isYoung ? QUICK_POLL_INTERVAL : POLL_INTERVAL);
     }
 
     private BackupStatus conditions(
@@ -218,11 +222,18 @@ public final class BackupReconciler implements Reconciler<Backup> {
     private void copy(Backup backup, BackupState state, Consumer<String> onProgress) throws Exception {
         String uid = backup.getMetadata().getUid();
         MoorageClient client = clients.get(state.cluster(), kubernetes);
-        try (Repository repository = repositories.openOrCreate(
-                backup.getMetadata().getNamespace(), backup.getSpec().repository())) {
-            repository.lock(false);
-            if (state.version().isPresent()) {
-                copy(backup, state, client, repository, state.version().get(), clock.instant(), onProgress);
+        try (Repository repository = repositories.open(
+                backup.getMetadata().getNamespace(), backup.getSpec().repository(), Repository.Access.APPEND)) {
+            if (state.snapshot().isPresent()) {
+                SnapshotStatus snapshot = state.snapshot().get();
+                copy(
+                        backup,
+                        state,
+                        client,
+                        repository,
+                        snapshot.version(),
+                        Instant.parse(snapshot.creationTime()),
+                        onProgress);
             } else {
                 try (BackupPin pin = new BackupPin(client, state.volume(), uid, tasks)) {
                     Pin pinned = pin.pin();
@@ -246,25 +257,18 @@ public final class BackupReconciler implements Reconciler<Backup> {
                 client.store(state.volume()),
                 repository,
                 version,
-                BYTES_PER_SECOND,
+                Quantity.getAmountInBytes(backup.getSpec().bytesPerSecond()).doubleValue(),
                 progress -> onProgress.accept(progress.entries() + " entries ("
                         + ByteSize.formatQuantity(progress.bytes()) + ") are saved, of which "
                         + ByteSize.formatQuantity(progress.copiedBytes()) + " were read"));
-        List<String> tags = new ArrayList<>(List.of("version=" + version));
+        List<String> tags = new ArrayList<>(List.of(
+                "version=" + version,
+                RepositoryMaintenance.VOLUME_UID_TAG + "="
+                        + state.resource().getMetadata().getUid()));
         Optional.ofNullable(CustomResources.annotations(backup).get(ScheduledBackupReconciler.SCHEDULE))
-                .ifPresent(schedule -> tags.add(ScheduledBackupReconciler.SCHEDULE_TAG + "=" + schedule));
-        StoredBackup stored = copy.run(time, state.cluster().getMetadata().getName(), yaml(state.resource()), tags);
+                .ifPresent(schedule -> tags.add(RepositoryMaintenance.SCHEDULE_TAG + "=" + schedule));
+        StoredBackup stored =
+                copy.run(time, state.cluster().getMetadata().getName(), SavedResources.yaml(kubernetes, state), tags);
         results.put(backup.getMetadata().getUid(), new Copied(stored, copy.progress()));
-    }
-
-    /** The resource as an administrator would write it. */
-    private static String yaml(Volume volume) {
-        Volume plain = new Volume();
-        plain.setMetadata(new ObjectMetaBuilder()
-                .withName(volume.getMetadata().getName())
-                .withLabels(volume.getMetadata().getLabels())
-                .build());
-        plain.setSpec(volume.getSpec());
-        return Serialization.asYaml(plain);
     }
 }

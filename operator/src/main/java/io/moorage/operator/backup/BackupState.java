@@ -16,9 +16,10 @@ import java.util.Optional;
  * The state of a volume that a Backup copies.
  *
  * @param resource of the volume
- * @param version of the state, which a snapshot protects; empty: the present state
+ * @param snapshot that protects the state; empty: the present state
  */
-record BackupState(StorageCluster cluster, Volume resource, VolumeRef volume, Optional<Long> version) {
+record BackupState(
+        StorageCluster cluster, Volume resource, VolumeRef volume, Optional<Snapshot.SnapshotStatus> snapshot) {
 
     /** Why a Backup has to wait for its source. */
     static final class NotReadyException extends Exception {
@@ -75,9 +76,6 @@ record BackupState(StorageCluster cluster, Volume resource, VolumeRef volume, Op
         VolumeRef location = new VolumeRef(
                 name, GroupIds.recovered(cluster).current(GroupId.parse(group)), id, Consistency.CONSISTENCY_QUORUM);
         return new BackupState(
-                cluster,
-                volume,
-                location,
-                Optional.ofNullable(snapshot).map(each -> each.getStatus().version()));
+                cluster, volume, location, Optional.ofNullable(snapshot).map(Snapshot::getStatus));
     }
 }

@@ -1,10 +1,12 @@
 package io.moorage.operator.backup;
 
+import com.google.common.util.concurrent.Futures;
 import io.moorage.protocol.DaemonThreads;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -35,15 +37,24 @@ public final class CopyTasks implements AutoCloseable {
     static final class CopyTask {
         private volatile String progress = "waits until another copy has ended";
         private volatile Future<?> future;
-        private volatile Exception failure;
+        private final long createdNanos = System.nanoTime();
 
         boolean isDone() {
             return future.isDone();
         }
 
-        /** Why the copy has failed; empty if it has not. */
-        Optional<Exception> failure() {
-            return Optional.ofNullable(failure);
+        /** Returns why a copy that is done has failed; empty only if it ran to its end. */
+        Optional<Throwable> failure() {
+            try {
+                Futures.getDone(future);
+                return Optional.empty();
+            } catch (ExecutionException e) {
+                return Optional.of(e.getCause());
+            }
+        }
+
+        Duration age() {
+            return Duration.ofNanos(System.nanoTime() - createdNanos);
         }
 
         String progress() {
@@ -51,7 +62,7 @@ public final class CopyTasks implements AutoCloseable {
         }
     }
 
-    static String explain(Exception failure) {
+    static String explain(Throwable failure) {
         return failure.getMessage() == null ? failure.toString() : failure.getMessage();
     }
 
@@ -63,14 +74,8 @@ public final class CopyTasks implements AutoCloseable {
         CopyTask task = new CopyTask();
         task.future = executor.submit(() -> {
             task.progress = "has begun";
-            try {
-                copy.run(progress -> task.progress = progress);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                task.failure = e;
-            } catch (Exception e) {
-                task.failure = e;
-            }
+            copy.run(progress -> task.progress = progress);
+            return null;
         });
         tasks.put(uid, task);
     }

@@ -5,12 +5,14 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.RepositoryException;
 import io.moorage.backup.repository.TargetLocation;
-import io.moorage.backup.repository.TargetLocation.Credentials;
+import io.moorage.backup.repository.TargetLocation.Credential;
 import io.moorage.crds.CommonTypes.BackupRepository;
 import io.moorage.crds.CommonTypes.Reference;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.Optional;
 
 /** Opens the repositories that resources name, with what is in their Secrets. Thread-safe. */
@@ -28,13 +30,8 @@ public final class RepositoryAccess {
     }
 
     /** @throws RepositoryException if there is none, or a Secret or an entry of it is missing */
-    Repository open(String namespace, BackupRepository spec) throws IOException {
-        return Repository.open(location(namespace, spec), password(namespace, spec));
-    }
-
-    /** @throws RepositoryException if a Secret or an entry of it is missing */
-    Repository openOrCreate(String namespace, BackupRepository spec) throws IOException {
-        return Repository.openOrCreate(location(namespace, spec), password(namespace, spec));
+    Repository open(String namespace, BackupRepository spec, Repository.Access access) throws IOException {
+        return Repository.open(location(namespace, spec), password(namespace, spec), access);
     }
 
     private String password(String namespace, BackupRepository spec) throws RepositoryException {
@@ -46,20 +43,15 @@ public final class RepositoryAccess {
             throw new RepositoryException("spec.repository.url is " + spec.url()
                     + "; directories are only for clusters of `moorage up`: use an object store");
         }
-        Optional<Credentials> credentials = Optional.empty();
-        Optional<String> caCertificates = Optional.empty();
+        Map<Credential, String> credentials = new EnumMap<>(Credential.class);
         if (spec.credentialsSecretRef() != null) {
             Secret store = secret(namespace, spec.credentialsSecretRef());
-            credentials =
-                    Optional.of(new Credentials(require(store, "accessKeyId"), require(store, "secretAccessKey")));
-            caCertificates = find(store, "ca.crt");
+            for (Credential credential : Credential.values()) {
+                find(store, credential.entry()).ifPresent(value -> credentials.put(credential, value));
+            }
         }
         return new TargetLocation(
-                spec.url(),
-                Optional.ofNullable(spec.endpoint()),
-                Optional.ofNullable(spec.region()),
-                credentials,
-                caCertificates);
+                spec.url(), Optional.ofNullable(spec.endpoint()), Optional.ofNullable(spec.region()), credentials);
     }
 
     private Secret secret(String namespace, Reference reference) throws RepositoryException {

@@ -16,11 +16,6 @@ import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
 import io.javaoperatorsdk.operator.processing.retry.GradualRetry;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.moorage.backup.Maintenance;
-import io.moorage.backup.VolumeBackup;
-import io.moorage.backup.repository.LockedException;
-import io.moorage.backup.repository.Repository;
-import io.moorage.backup.repository.StoredBackup;
 import io.moorage.crds.Backup;
 import io.moorage.crds.Backup.BackupSource;
 import io.moorage.crds.BackupSpecBuilder;
@@ -30,14 +25,12 @@ import io.moorage.crds.ScheduledBackup;
 import io.moorage.crds.ScheduledBackup.ScheduledBackupStatus;
 import io.moorage.crds.ScheduledBackupStatusBuilder;
 import io.moorage.crds.Volume;
-import io.moorage.operator.backup.CopyTasks.CopyTask;
 import io.moorage.operator.common.CronSchedule;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.CustomResources.UserChangeFilter;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
-import io.moorage.operator.common.RetentionRules;
 import io.moorage.operator.common.RetryDelays;
 import io.moorage.operator.common.StatusConditions;
 import java.net.HttpURLConnection;
@@ -47,13 +40,14 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Reconciles ScheduledBackups: creates Backups when they are due, and once a day deletes old ones from the repository, and verifies a part
@@ -71,18 +65,16 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
     static final String SCHEDULE = "moorage.io/backup-schedule";
     /** Annotation of such a Backup: when it was due. */
     private static final String DUE = "moorage.io/scheduled-at";
-    /** Tag of such a backup in the repository. */
-    static final String SCHEDULE_TAG = "schedule";
+    /** Annotation of such a Backup: how many were due then. A run is not complete just because its failed Backup was deleted. */
+    private static final String RUN_SIZE = "moorage.io/scheduled-backups";
 
-    private static final String MAINTENANCE_FAILED = "MaintenanceFailed";
     private static final DateTimeFormatter NAME_SUFFIX =
             DateTimeFormatter.ofPattern("yyyyMMdd-HHmm").withZone(ZoneOffset.UTC);
-    private static final Duration MAINTENANCE_INTERVAL = Duration.ofHours(24);
-    private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
     private static final int SHOWN_RUNS = 3;
 
     private final KubernetesClient kubernetes;
-    private final RepositoryAccess repositories;
+    private final RepositoryMaintenance maintenance;
     private final CopyTasks tasks;
     private final BackupMetrics metrics;
     private final EventRecorder events;
@@ -97,7 +89,7 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
             InstantSource clock) {
         this.kubernetes = kubernetes;
         this.metrics = new BackupMetrics(registry, clock);
-        this.repositories = repositories;
+        this.maintenance = new RepositoryMaintenance(kubernetes, repositories, tasks, events);
         this.tasks = tasks;
         this.events = events;
         this.clock = clock;
@@ -119,7 +111,7 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
     @Override
     public UpdateControl<ScheduledBackup> reconcile(ScheduledBackup schedule, Context<ScheduledBackup> context) {
         if (context.isPrimaryResourceDeleted()) {
-            tasks.end(schedule.getMetadata().getUid());
+            maintenance.cancel(schedule);
             metrics.forget(schedule);
             return UpdateControl.noUpdate();
         }
@@ -138,9 +130,17 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
         } catch (IllegalArgumentException e) {
             Explanation why = new Explanation("InvalidSchedule", e.getMessage());
             events.warning(schedule, why.reason(), why.message());
-            return write(schedule, status.nextScheduleTime(null), why, false, Optional.empty(), Optional.empty(), now);
+            return write(schedule, status.nextScheduleTime(null), why, false, Optional.empty(), now);
         }
-        Collection<Backup> backups = context.getSecondaryResources(Backup.class);
+        Collection<Backup> backups = new ArrayList<>();
+        for (Backup backup : context.getSecondaryResources(Backup.class)) {
+            if (due(backup).isAfter(now)) {
+                // The clock was set back. This record would hide the next runs, and take the name of one.
+                kubernetes.resource(backup).delete();
+            } else {
+                backups.add(backup);
+            }
+        }
         Optional<Instant> next = Optional.empty();
         if (!Boolean.TRUE.equals(schedule.getSpec().suspend())) {
             // A schedule that is new or was suspended does not make up for earlier times.
@@ -155,14 +155,15 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
             next = cron.after(now);
         }
         status.nextScheduleTime(next.map(Instant::toString).orElse(null));
-        Map<Instant, Boolean> runs = runs(backups);
+        Map<Instant, List<Backup>> runs =
+                backups.stream().collect(Collectors.groupingBy(ScheduledBackupReconciler::due));
         runs.entrySet().stream()
-                .filter(Map.Entry::getValue)
+                .filter(run -> isComplete(run.getValue()))
                 .map(Map.Entry::getKey)
                 .max(Instant::compareTo)
                 .ifPresent(time -> status.lastSuccessfulTime(time.toString()));
-        deleteOldRecords(backups);
-        Optional<Explanation> maintenance = maintain(schedule, status, backups, now);
+        deleteOldRecords(runs);
+        maintenance.step(schedule, status, now);
         Explanation state = state(status, backups);
         boolean isReady = status.lastSuccessfulTime() != null
                 && status.lastSuccessfulTime().equals(status.lastScheduleTime());
@@ -174,8 +175,7 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
                 : status.lastSuccessfulTime();
         Optional<Instant> overdueSince =
                 isReady || status.lastScheduleTime() == null ? Optional.empty() : cron.after(Instant.parse(former));
-        return write(schedule, status, state, isReady, maintenance, overdueSince, now)
-                .rescheduleAfter(wait);
+        return write(schedule, status, state, isReady, overdueSince, now).rescheduleAfter(wait);
     }
 
     private static Explanation state(ScheduledBackupStatusBuilder status, Collection<Backup> backups) {
@@ -184,13 +184,12 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
         }
         List<String> failed = backups.stream()
                 .filter(backup -> status.lastScheduleTime().equals(due(backup).toString()))
-                .filter(backup ->
-                        BackupReconciler.hasEnded(backup) && backup.getStatus().completionTime() == null)
+                .filter(backup -> BackupReconciler.hasEnded(backup) && !isComplete(backup))
                 .map(backup -> backup.getMetadata().getName())
                 .sorted()
                 .toList();
         if (!failed.isEmpty()) {
-            return new Explanation("BackupFailed", "these Backups were given up: " + failed);
+            return new Explanation("BackupFailed", "these Backups were given up or lack files: " + failed);
         }
         return status.lastScheduleTime().equals(status.lastSuccessfulTime())
                 ? new Explanation(
@@ -199,15 +198,19 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
                         "Running", "the backups that were due at " + status.lastScheduleTime() + " are being made");
     }
 
-    /** Whether all Backups of each time are complete. */
-    private static Map<Instant, Boolean> runs(Collection<Backup> backups) {
-        Map<Instant, Boolean> complete = new HashMap<>();
-        for (Backup backup : backups) {
-            boolean isComplete =
-                    backup.getStatus() != null && backup.getStatus().completionTime() != null;
-            complete.merge(due(backup), isComplete, Boolean::logicalAnd);
-        }
-        return complete;
+    private static boolean isComplete(List<Backup> run) {
+        String size = Integer.toString(run.size());
+        return run.stream().allMatch(ScheduledBackupReconciler::isComplete)
+                && run.stream()
+                        .anyMatch(backup ->
+                                size.equals(CustomResources.annotations(backup).get(RUN_SIZE)));
+    }
+
+    private static boolean isComplete(Backup backup) {
+        Backup.BackupStatus status = backup.getStatus();
+        return status != null
+                && status.completionTime() != null
+                && status.unreadable().isEmpty();
     }
 
     private static Instant due(Backup backup) {
@@ -229,7 +232,8 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
                     .withName(name + "-" + volume.name() + "-" + NAME_SUFFIX.format(due))
                     .withNamespace(namespace)
                     .withLabels(Map.of(SCHEDULE, name, Names.MANAGED_BY, Names.OPERATOR))
-                    .withAnnotations(Map.of(SCHEDULE, name, DUE, due.toString()))
+                    .withAnnotations(
+                            Map.of(SCHEDULE, name, DUE, due.toString(), RUN_SIZE, Integer.toString(volumes.size())))
                     .withOwnerReferences(new OwnerReferenceBuilder()
                             .withApiVersion(schedule.getApiVersion())
                             .withKind(schedule.getKind())
@@ -241,6 +245,8 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
             backup.setSpec(BackupSpecBuilder.builder()
                     .source(new BackupSource(volume, null))
                     .repository(schedule.getSpec().repository())
+                    .deadline(schedule.getSpec().deadline())
+                    .bytesPerSecond(schedule.getSpec().bytesPerSecond())
                     .build());
             try {
                 kubernetes.resource(backup).create();
@@ -252,85 +258,20 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
         }
     }
 
-    /** Keeps the Backup resources of the latest runs. What they stored stays as spec.keep says. */
-    private void deleteOldRecords(Collection<Backup> backups) {
-        List<Instant> latest = backups.stream()
-                .map(ScheduledBackupReconciler::due)
-                .distinct()
-                .sorted((a, b) -> b.compareTo(a))
-                .limit(SHOWN_RUNS)
-                .toList();
-        backups.stream()
-                .filter(backup -> !latest.contains(due(backup)) && BackupReconciler.hasEnded(backup))
+    /**
+     * Keeps the Backup resources of the latest runs and of those that are copying, so that failing ones do not pile up. What they stored
+     * stays as spec.keep says.
+     */
+    private void deleteOldRecords(Map<Instant, List<Backup>> runs) {
+        runs.keySet().stream()
+                .sorted(Comparator.reverseOrder())
+                .skip(SHOWN_RUNS)
+                .map(runs::get)
+                .filter(run -> run.stream()
+                        .noneMatch(backup ->
+                                tasks.find(backup.getMetadata().getUid()).isPresent()))
+                .flatMap(List::stream)
                 .forEach(backup -> kubernetes.resource(backup).delete());
-    }
-
-    /** Starts the daily maintenance, or notes how it ended. @return why it has failed */
-    private Optional<Explanation> maintain(
-            ScheduledBackup schedule, ScheduledBackupStatusBuilder status, Collection<Backup> backups, Instant now) {
-        String uid = schedule.getMetadata().getUid();
-        Optional<CopyTask> task = tasks.find(uid);
-        if (task.isPresent()) {
-            if (!task.get().isDone()) {
-                return Optional.empty();
-            }
-            tasks.end(uid);
-            if (task.get().failure().filter(LockedException.class::isInstance).isPresent()) {
-                return maintenanceFailure(status);
-            }
-            status.lastMaintenanceTime(now.toString());
-            Optional<Explanation> failure =
-                    task.get().failure().map(why -> new Explanation(MAINTENANCE_FAILED, CopyTasks.explain(why)));
-            failure.ifPresent(why -> events.warning(schedule, why.reason(), why.message()));
-            return failure;
-        }
-        Instant last = status.lastMaintenanceTime() == null
-                ? Instant.parse(schedule.getMetadata().getCreationTimestamp())
-                : Instant.parse(status.lastMaintenanceTime());
-        // Backups that were created just now are not in the cache yet.
-        boolean isBusy = !backups.stream().allMatch(BackupReconciler::hasEnded)
-                || !Objects.equals(status.lastSuccessfulTime(), status.lastScheduleTime());
-        if (status.lastSuccessfulTime() != null
-                && !isBusy
-                && last.plus(MAINTENANCE_INTERVAL).isBefore(now)) {
-            tasks.start(uid, progress -> maintain(schedule, now));
-        }
-        return maintenanceFailure(status);
-    }
-
-    /** Why the latest maintenance has failed, as the present status says. */
-    private static Optional<Explanation> maintenanceFailure(ScheduledBackupStatusBuilder status) {
-        return StatusConditions.find(status.conditions(), Moorage.DEGRADED)
-                .filter(degraded -> degraded.getReason().equals(MAINTENANCE_FAILED))
-                .map(degraded -> new Explanation(degraded.getReason(), degraded.getMessage()));
-    }
-
-    private void maintain(ScheduledBackup schedule, Instant now) throws Exception {
-        try (Repository repository = repositories.open(
-                schedule.getMetadata().getNamespace(), schedule.getSpec().repository())) {
-            repository.lock(true);
-            Map<String, Map<Instant, StoredBackup>> byVolume = new HashMap<>();
-            for (StoredBackup backup : repository.backups()) {
-                if (backup.tag(SCHEDULE_TAG)
-                        .filter(schedule.getMetadata().getName()::equals)
-                        .isPresent()) {
-                    byVolume.computeIfAbsent(backup.tag(VolumeBackup.VOLUME).orElse(""), name -> new HashMap<>())
-                            .put(backup.at(), backup);
-                }
-            }
-            CronSchedule cron = CronSchedule.parse(
-                    schedule.getSpec().schedule(), schedule.getSpec().timeZone());
-            for (Map<Instant, StoredBackup> backups : byVolume.values()) {
-                Set<Instant> kept =
-                        RetentionRules.kept(backups.keySet(), schedule.getSpec().keep(), cron.zone());
-                for (Map.Entry<Instant, StoredBackup> backup : backups.entrySet()) {
-                    if (!kept.contains(backup.getKey())) {
-                        repository.deleteBackup(backup.getValue().id());
-                    }
-                }
-            }
-            Maintenance.run(repository, now);
-        }
     }
 
     private UpdateControl<ScheduledBackup> write(
@@ -338,13 +279,15 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
             ScheduledBackupStatusBuilder status,
             Explanation state,
             boolean isReady,
-            Optional<Explanation> maintenanceFailure,
             Optional<Instant> overdueSince,
             Instant now) {
         Long generation = schedule.getMetadata().getGeneration();
         boolean isRunning = state.reason().equals("Running");
         Optional<Explanation> degraded =
-                state.reason().equals("BackupFailed") ? Optional.of(state) : maintenanceFailure;
+                Set.of("BackupFailed", "InvalidSchedule").contains(state.reason())
+                        ? Optional.of(state)
+                        : Optional.ofNullable(status.maintenanceFailure())
+                                .map(why -> new Explanation(RepositoryMaintenance.FAILED, why));
         ScheduledBackupStatus next = status.observedGeneration(generation)
                 .conditions(new StatusConditions(status.conditions(), generation, now)
                         .set(Moorage.READY, isReady, state)

@@ -60,7 +60,7 @@ record VolumeAssessment(
         return creating(group, next, new Explanation("Restoring", message));
     }
 
-    private static VolumeAssessment creating(GroupVolumes group, NextRound next, Explanation progress) {
+    static VolumeAssessment creating(GroupVolumes group, NextRound next, Explanation progress) {
         return new VolumeAssessment(
                 Optional.of(group),
                 Optional.empty(),

@@ -10,6 +10,7 @@ import io.moorage.crds.VolumeSpec.ChangeFeed;
 import io.moorage.crds.VolumeSpec.Isolation;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.operator.backup.VolumeRestores;
+import io.moorage.operator.backup.VolumeRestores.RestoreState;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
@@ -32,6 +33,7 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -291,28 +293,38 @@ final class VolumeLifecycle {
         VolumeRestores.RestoreStep step = restores.step(
                 resource,
                 cluster,
-                new VolumeRef(volume.getSpec().getName(), group.id(), volume.getId(), Consistency.CONSISTENCY_QUORUM));
-        if (step.failed()) {
-            events.warning(resource, "RestoreFailed", step.message());
+                new VolumeRef(volume.getSpec().getName(), group.id(), volume.getId(), Consistency.CONSISTENCY_QUORUM),
+                change -> editSpec(cluster, group, volume.getId(), change).getSpec());
+        if (step.state() == RestoreState.RUNNING) {
+            return VolumeAssessment.restoring(group, NextRound.SOON, step.message());
         }
-        if (!step.complete()) {
-            return VolumeAssessment.restoring(
-                    group, step.failed() ? NextRound.AFTER_BACK_OFF : NextRound.SOON, step.message());
+        if (step.state() != RestoreState.COMPLETE) {
+            Explanation why = new Explanation(step.state().reason(), step.message());
+            events.warning(resource, why.reason(), why.message());
+            return VolumeAssessment.creating(group, NextRound.AFTER_BACK_OFF, why);
         }
         try {
-            // Restoring has changed the usage, and so the version.
-            VolumeOperations operations = catalogs.operations(cluster);
-            io.moorage.protocol.v1.Volume filled = read(operations, group, volume.getId());
-            io.moorage.protocol.v1.Volume complete = operations.update(
-                    group.id(), filled.getId(), VolumeRestores.removeLabel(filled.getSpec()), filled.getVersion());
+            io.moorage.protocol.v1.Volume complete =
+                    editSpec(cluster, group, volume.getId(), VolumeRestores::removeLabel);
             group.put(complete);
-            events.normal(resource, "Restored", step.message());
+            events.normal(resource, step.state().reason(), step.message());
             return update(resource, cluster, new VolumeLocation.Existing(group, complete, false), false);
         } catch (MoorageException e) {
             catalogs.invalidate(cluster);
             return VolumeAssessment.restoring(
                     group, NextRound.AFTER_BACK_OFF, "cannot complete it now: " + e.getMessage());
         }
+    }
+
+    /** Changes the spec of a volume whose version in the catalog is out of date, because a restore has changed its usage. */
+    private io.moorage.protocol.v1.Volume editSpec(
+            StorageCluster cluster,
+            GroupVolumes group,
+            long id,
+            UnaryOperator<io.moorage.protocol.v1.VolumeSpec> change) {
+        VolumeOperations operations = catalogs.operations(cluster);
+        io.moorage.protocol.v1.Volume present = read(operations, group, id);
+        return operations.update(group.id(), id, change.apply(present.getSpec()), present.getVersion());
     }
 
     /** Returns the present state of a volume, as its leader has it. */

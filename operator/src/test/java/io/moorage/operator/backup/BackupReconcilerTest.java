@@ -5,6 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.moorage.backup.VolumeRestore;
+import io.moorage.backup.repository.Repository;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
@@ -20,6 +24,8 @@ import io.moorage.crds.RetentionBuilder;
 import io.moorage.crds.ScheduledBackup;
 import io.moorage.crds.ScheduledBackupSpecBuilder;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
+import io.moorage.crds.StorageUser;
+import io.moorage.crds.StorageUserSpecBuilder;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.RestoreSource;
 import io.moorage.crds.VolumeSpecBuilder;
@@ -36,6 +42,7 @@ import io.moorage.testkit.DocumentedMetrics;
 import io.moorage.testkit.InProcessCluster;
 import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -130,6 +137,10 @@ class BackupReconcilerTest {
                         name, GroupId.parse(status.group()), status.volumeId(), Consistency.CONSISTENCY_QUORUM));
     }
 
+    private Repository inspect() throws IOException {
+        return repositories.open(kubernetes.namespace(), repository("backup-key"), Repository.Access.INSPECT);
+    }
+
     private void backup(String name, BackupRepository repository) {
         Backup backup = new Backup();
         backup.setMetadata(new ObjectMetaBuilder().withName(name).build());
@@ -157,11 +168,21 @@ class BackupReconcilerTest {
         backup("without-key", repository("missing"));
         awaitBackup("without-key", "False CopyFailed");
         assertThat(kubernetes.events("without-key")).contains("CopyFailed");
+        StorageUser user = new StorageUser();
+        user.setMetadata(new ObjectMetaBuilder().withName("ada").build());
+        user.setSpec(
+                StorageUserSpecBuilder.builder().clusterRef(new Reference("c")).build());
+        kubernetes.create(user);
         backup("first", repository("backup-key"));
         awaitBackup("first", "True Complete");
         Backup.BackupStatus status = kubernetes.get(Backup.class, "first").getStatus();
         assertThat(status.entries()).isEqualTo(2);
         assertThat(status.copiedBytes()).isEqualTo(600_000);
+        try (Repository repository = inspect()) {
+            assertThat(new VolumeRestore(repository, repository.backups().get(0)).resources())
+                    .containsSubsequence("Volume", "photos", "---", "StorageUser", "ada")
+                    .doesNotContain("status", "uid", "backup-key");
+        }
 
         VolumeStore all = volume("all", new RestoreSource(repository("backup-key"), "photos", null, null));
         assertThat(TestFiles.get(all, "docs/a", CallOptions.DEFAULT)).isEqualTo(content);
@@ -196,12 +217,15 @@ class BackupReconcilerTest {
                 .build());
         kubernetes.create(schedule);
         await().atMost(PATIENCE).until(() -> scheduled() != null && scheduled().nextScheduleTime() != null);
-        for (int day = 1; day <= 4; day++) {
-            Instant due = Instant.parse(scheduled().nextScheduleTime());
-            later.set(Duration.between(Instant.now(), due).plusSeconds(1));
-            touch(day);
-            await().atMost(PATIENCE)
-                    .until(() -> due.toString().equals(scheduled().lastSuccessfulTime()));
+        for (int day = 1; day <= 3; day++) {
+            Instant due = runNext();
+            if (day > 1) {
+                await().atMost(PATIENCE).until(() -> {
+                    touch();
+                    String maintained = scheduled().lastMaintenanceTime();
+                    return maintained != null && !Instant.parse(maintained).isBefore(due);
+                });
+            }
         }
         assertThat(TestKubernetes.show(scheduled().conditions(), Moorage.READY)).isEqualTo("True Complete");
         assertThat(DocumentedMetrics.exported(kubernetes.metrics().scrape()))
@@ -210,12 +234,27 @@ class BackupReconcilerTest {
                         .toList());
         assertThat(kubernetes.metrics().scrape())
                 .containsPattern("moorage_backup_overdue_seconds\\{.*schedule=\"nightly\".*} 0.0");
-        await().atMost(PATIENCE).until(() -> {
-            touch(5);
-            return scheduled().lastMaintenanceTime() != null;
-        });
+        try (Repository repository = inspect()) {
+            assertThat(repository.backups()).hasSize(2);
+        }
         assertThat(TestKubernetes.show(scheduled().conditions(), Moorage.DEGRADED))
                 .isEqualTo("False AsExpected");
+
+        // Backups continue after the clock was set back.
+        later.set(Duration.ofDays(-10));
+        touch();
+        await().atMost(PATIENCE)
+                .until(() -> Instant.parse(scheduled().nextScheduleTime()).isBefore(Instant.now()));
+        runNext();
+    }
+
+    /** Sets the clock to the next time of the schedule, and waits for its backups. */
+    private Instant runNext() {
+        Instant due = Instant.parse(scheduled().nextScheduleTime());
+        later.set(Duration.between(Instant.now(), due).plusSeconds(1));
+        touch();
+        await().atMost(PATIENCE).until(() -> due.toString().equals(scheduled().lastSuccessfulTime()));
+        return due;
     }
 
     private ScheduledBackup.ScheduledBackupStatus scheduled() {
@@ -223,15 +262,14 @@ class BackupReconcilerTest {
     }
 
     /** Makes the operator look at the schedule now, instead of when it is due by the real clock. */
-    private void touch(int value) {
+    private void touch() {
         kubernetes
                 .client()
                 .resources(ScheduledBackup.class)
                 .inNamespace(kubernetes.namespace())
                 .withName("nightly")
-                .edit(each -> {
-                    each.getMetadata().setAnnotations(Map.of("touched", value + "-" + System.nanoTime()));
-                    return each;
-                });
+                .patch(
+                        PatchContext.of(PatchType.JSON_MERGE),
+                        "{\"metadata\":{\"annotations\":{\"touched\":\"" + System.nanoTime() + "\"}}}");
     }
 }

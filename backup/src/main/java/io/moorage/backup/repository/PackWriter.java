@@ -1,0 +1,98 @@
+package io.moorage.backup.repository;
+
+import com.github.luben.zstd.Zstd;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Compresses and encrypts blobs, collects them in packs, and lists written packs in index files. Thread-safe; the thread that fills a
+ * pack writes it, so that none can run ahead of the target.
+ */
+final class PackWriter {
+    private static final int COMPRESSION_LEVEL = 3;
+    /** An index file is written after so many blobs or packs. A crash loses only the packs that no index file lists. */
+    private static final int INDEXED_BLOBS = 20_000;
+
+    private static final int INDEXED_PACKS = 64;
+
+    /** The blobs of a pack, as an index file lists them. */
+    record IndexedPack(String id, List<PackedBlob> blobs) {}
+
+    record IndexFile(List<IndexedPack> packs) {}
+
+    private final Repository repository;
+    private final RepositoryFiles files;
+    private final BlobIndex index;
+    private final Map<BlobType, Pack> open = new EnumMap<>(BlobType.class);
+    private List<IndexedPack> unindexed = new ArrayList<>();
+
+    /** @param index blobs that need not be stored again; written blobs are added to it */
+    PackWriter(Repository repository, RepositoryFiles files, BlobIndex index) {
+        this.repository = repository;
+        this.files = files;
+        this.index = index;
+    }
+
+    /** Stores a blob, unless there is an equal one. @return its id */
+    String save(BlobType type, byte[] content, int length) throws IOException {
+        String id = RepositoryFiles.sha256(content, length);
+        if (!index.add(id)) {
+            return id;
+        }
+        byte[] exact = length == content.length ? content : Arrays.copyOf(content, length);
+        byte[] compressed = Zstd.compress(exact, COMPRESSION_LEVEL);
+        boolean isSmaller = compressed.length < length;
+        byte[] encrypted = files.key().encrypt(isSmaller ? compressed : exact);
+        Pack full = null;
+        synchronized (this) {
+            Pack pack = open.computeIfAbsent(type, Pack::new);
+            pack.add(id, encrypted, isSmaller ? length : 0);
+            if (pack.isFull()) {
+                full = open.remove(type);
+            }
+        }
+        if (full != null) {
+            write(full);
+        }
+        return id;
+    }
+
+    private void write(Pack pack) throws IOException {
+        pack.finish(files.key());
+        String name = RepositoryFiles.sha256(pack.content(), pack.length());
+        files.target().write(Pack.path(name), pack.content(), pack.length());
+        index.put(name, pack.blobs());
+        addToIndex(new IndexedPack(name, pack.blobs()));
+    }
+
+    /** Lists a stored pack in the next index file. */
+    synchronized void addToIndex(IndexedPack pack) throws IOException {
+        unindexed.add(pack);
+        int blobs = unindexed.stream().mapToInt(each -> each.blobs().size()).sum();
+        if (blobs >= INDEXED_BLOBS || unindexed.size() >= INDEXED_PACKS) {
+            writeIndex();
+        }
+    }
+
+    synchronized void writeIndex() throws IOException {
+        if (!unindexed.isEmpty()) {
+            // Without the lock the packs may have been pruned, and later backups would rely on them.
+            repository.checkLock();
+            files.write("index", new IndexFile(unindexed));
+            unindexed = new ArrayList<>();
+        }
+    }
+
+    /** Writes the packs that are not full, and their index. Call it when no other thread saves blobs. */
+    synchronized void flush() throws IOException {
+        for (Pack pack : open.values()) {
+            write(pack);
+        }
+        open.clear();
+        writeIndex();
+    }
+}

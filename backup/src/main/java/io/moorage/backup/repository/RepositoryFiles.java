@@ -1,0 +1,111 @@
+package io.moorage.backup.repository;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.github.luben.zstd.ZstdInputStream;
+import com.google.common.hash.Hashing;
+import com.google.common.util.concurrent.Striped;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.Lock;
+
+/** Finds or creates the master key of a repository, and reads and writes its encrypted JSON files. Thread-safe. */
+record RepositoryFiles(Target target, RepositoryKey key) {
+    static final String CONFIG = "config";
+
+    private static final ObjectMapper JSON =
+            new ObjectMapper().configure(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, false);
+    private static final int VERSION = 2;
+    /** Restic requires a valid chunker polynomial, which Moorage does not use. This one is from restic's documentation. */
+    private static final String POLYNOMIAL = "3da3358b4dc173";
+    /** First byte of compressed content. Uncompressed JSON begins with a bracket. */
+    private static final byte COMPRESSED = 2;
+    /** By URL. The first run of a schedule starts several backups at once, of which only one may create the master key. */
+    private static final Striped<Lock> CREATIONS = Striped.lazyWeakLock(1024);
+
+    /** @throws RepositoryException if there is no repository, or it has another password */
+    static RepositoryFiles open(Target target, String password) throws IOException {
+        List<String> names = target.list("keys");
+        if (names.isEmpty()) {
+            throw new RepositoryException(
+                    target.read(CONFIG).isEmpty()
+                            ? "there is no repository in " + target + "; check the URL"
+                            : "the repository in " + target
+                                    + " has lost its directory 'keys'; put it back, or use another URL");
+        }
+        for (String name : names) {
+            Optional<byte[]> file = target.read("keys/" + name);
+            Optional<RepositoryKey> key =
+                    file.isEmpty() ? Optional.empty() : RepositoryKey.fromFile(file.get(), password);
+            if (key.isPresent()) {
+                return new RepositoryFiles(target, key.get());
+            }
+        }
+        throw new RepositoryException(
+                "the key does not open the repository in " + target + ": use the one with which it was created");
+    }
+
+    /** Opens a repository, creates it, or completes a creation that was interrupted. */
+    static RepositoryFiles openOrCreate(Target target, String password) throws IOException {
+        Lock creation = CREATIONS.get(target.toString());
+        creation.lock();
+        try {
+            if (target.read(CONFIG).isEmpty()) {
+                RepositoryFiles files =
+                        target.list("keys").isEmpty() ? createKey(target, password) : open(target, password);
+                String id = HexFormat.of().formatHex(RepositoryKey.randomBytes(32));
+                Map<String, Object> config = Map.of("version", VERSION, "id", id, "chunker_polynomial", POLYNOMIAL);
+                target.write(CONFIG, files.key.encrypt(JSON.writeValueAsBytes(config)));
+                return files;
+            }
+        } finally {
+            creation.unlock();
+        }
+        return open(target, password);
+    }
+
+    /** Of two processes that do this at once, at least one sees the other's key and withdraws its own. */
+    private static RepositoryFiles createKey(Target target, String password) throws IOException {
+        RepositoryKey key = RepositoryKey.random();
+        byte[] file = key.toFile(password);
+        String name = "keys/" + sha256(file, file.length);
+        target.write(name, file);
+        if (target.list("keys").size() > 1) {
+            target.delete(name);
+            throw new LockedException("another process is creating the repository in " + target + "; try again");
+        }
+        return new RepositoryFiles(target, key);
+    }
+
+    /** Returns the name of a file or blob with this content. */
+    static String sha256(byte[] content, int length) {
+        return Hashing.sha256().hashBytes(content, 0, length).toString();
+    }
+
+    /** Reads a JSON file; empty if it is missing or damaged. */
+    <T> Optional<T> read(String name, Class<T> type) throws IOException {
+        Optional<byte[]> decrypted = target.read(name).flatMap(file -> key.decrypt(file, 0, -1));
+        if (decrypted.isEmpty()) {
+            return Optional.empty();
+        }
+        byte[] content = decrypted.get();
+        try (InputStream json = content.length > 0 && content[0] == COMPRESSED
+                ? new ZstdInputStream(new ByteArrayInputStream(content, 1, content.length - 1))
+                : new ByteArrayInputStream(content)) {
+            return Optional.of(JSON.readValue(json, type));
+        }
+    }
+
+    /** Writes a JSON file, and returns its name within the directory. */
+    String write(String directory, Object content) throws IOException {
+        byte[] encrypted = key.encrypt(JSON.writeValueAsBytes(content));
+        String name = sha256(encrypted, encrypted.length);
+        target.write(directory + "/" + name, encrypted);
+        return name;
+    }
+}

@@ -1,0 +1,170 @@
+package io.moorage.cli.commands;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.moorage.backup.VolumeBackup;
+import io.moorage.backup.VolumeRestore;
+import io.moorage.backup.repository.Repository;
+import io.moorage.backup.repository.RepositoryException;
+import io.moorage.backup.repository.StoredBackup;
+import io.moorage.cli.Units;
+import io.moorage.crds.Moorage;
+import io.moorage.protocol.ByteSize;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Turns the resources that are saved in backups into those that restore them in another cluster. Changes nothing itself. */
+final class RestorePlan {
+    private static final YAMLMapper YAML = new YAMLMapper();
+    private static final String API_VERSION = Moorage.GROUP + "/" + Moorage.VERSION;
+
+    /** A resource to create. @param detail follows its kind and name in messages */
+    record PlannedResource(ObjectNode resource, String detail) {
+        String kind() {
+            return resource.path("kind").asText();
+        }
+
+        String name() {
+            return resource.at("/metadata/name").asText();
+        }
+
+        @Override
+        public String toString() {
+            return kind() + " " + name() + detail;
+        }
+    }
+
+    private final String cluster;
+    private final JsonNode repositoryField;
+    private final List<PlannedResource> volumes = new ArrayList<>();
+    /** By the name of the saved cluster. Only its newest backup counts, so that deleted users stay deleted. */
+    private final Map<String, List<ObjectNode>> savedByCluster = new LinkedHashMap<>();
+
+    private final List<String> losses = new ArrayList<>();
+
+    /**
+     * @param cluster name of the StorageCluster to restore into
+     * @param repositoryField how resources of that cluster refer to the repository
+     */
+    RestorePlan(String cluster, JsonNode repositoryField) {
+        this.cluster = cluster;
+        this.repositoryField = repositoryField;
+    }
+
+    /** Returns a custom resource without a spec. */
+    static ObjectNode resource(String kind, String name) {
+        ObjectNode resource = JsonNodeFactory.instance
+                .objectNode()
+                .put("apiVersion", API_VERSION)
+                .put("kind", kind);
+        resource.putObject("metadata").put("name", name);
+        return resource;
+    }
+
+    /**
+     * Adds a volume, unless a prefix is given that none of its keys has. Add the oldest backup first.
+     *
+     * @param name of the new volume
+     */
+    void add(Repository repository, StoredBackup backup, String name, String prefix) throws IOException {
+        VolumeRestore restore = new VolumeRestore(repository, backup);
+        VolumeRestore.Progress size = restore.measure(prefix);
+        if (size.entries() == 0 && !prefix.isEmpty()) {
+            return;
+        }
+        ObjectNode volume = resource("Volume", name);
+        try {
+            List<ObjectNode> saved = YAML.readerFor(ObjectNode.class)
+                    .<ObjectNode>readValues(restore.resources())
+                    .readAll();
+            volume = saved.get(0);
+            savedByCluster.put(backup.hostname(), saved.subList(1, saved.size()));
+        } catch (RepositoryException e) {
+            losses.add("the resources that were saved with volume " + name
+                    + " are damaged, so it gets default settings and no policy");
+        }
+        backup.tag(VolumeBackup.MISSING)
+                .ifPresent(count -> losses.add("the backup of volume " + name + " lacks " + count
+                        + " files that were unreadable; an older one (--at) may have them"));
+        volume.withObject("/metadata").put("name", name);
+        ObjectNode source = inCluster(volume)
+                .withObject("/spec")
+                .putObject("restoreFrom")
+                .put("volume", BackupCommands.volumeOf(backup))
+                .put("at", backup.at().toString());
+        source.set("repository", repositoryField);
+        if (!prefix.isEmpty()) {
+            source.put("prefix", prefix);
+        }
+        volumes.add(new PlannedResource(
+                volume,
+                " from the backup of " + backup.at() + ": " + Units.count(size.entries(), "entry", "entries") + ", "
+                        + ByteSize.format(size.bytes())));
+    }
+
+    private ObjectNode inCluster(ObjectNode resource) {
+        resource.put("apiVersion", API_VERSION).withObject("/spec/clusterRef").put("name", cluster);
+        return resource;
+    }
+
+    List<PlannedResource> volumes() {
+        return volumes;
+    }
+
+    /** Describes what is known to be missing in the backups. */
+    List<String> losses() {
+        return losses;
+    }
+
+    /** Returns the users, the schedules, and the Secret with the keys for SSE-S3. */
+    List<PlannedResource> others(boolean resumeSchedules) {
+        List<PlannedResource> others = new ArrayList<>();
+        for (List<ObjectNode> saved : savedByCluster.values()) {
+            for (ObjectNode resource : saved) {
+                switch (resource.path("kind").asText()) {
+                    case "StorageUser" ->
+                        others.add(new PlannedResource(inCluster(resource), ", with new access keys"));
+                    case "ScheduledBackup" -> others.add(schedule(resource, resumeSchedules));
+                    case "Secret" -> {
+                        resource.withObject("/metadata").put("name", cluster + "-s3-encryption");
+                        others.add(new PlannedResource(resource, ", which API servers read at their next start"));
+                    }
+                    default ->
+                        losses.add(
+                                "a saved " + resource.path("kind").asText() + " is skipped; it needs a newer moorage");
+                }
+            }
+        }
+        return others;
+    }
+
+    /** Suspends by default: after a trial restore, the copy's backups would become the latest ones of the original volumes. */
+    private PlannedResource schedule(ObjectNode resource, boolean resume) {
+        ObjectNode spec = resource.put("apiVersion", API_VERSION).withObject("/spec");
+        String url = url(spec.path("repository"));
+        String detail = "";
+        if (url.equals(url(repositoryField))) {
+            spec.set("repository", repositoryField);
+        } else {
+            detail = ", which needs its Secrets for " + url;
+        }
+        if (!resume) {
+            spec.put("suspend", true);
+        }
+        return new PlannedResource(
+                resource,
+                detail
+                        + (spec.path("suspend").asBoolean()
+                                ? "; it makes no backups until you set spec.suspend to false"
+                                : ""));
+    }
+
+    private static String url(JsonNode repository) {
+        return repository.path("url").asText().replaceAll("/+$", "");
+    }
+}
