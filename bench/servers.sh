@@ -46,3 +46,11 @@ start_etcd() { # adds the processes to $pids, and sets $watched to --process opt
   done
   until curl -sf http://127.0.0.1:23380/health >/dev/null; do sleep 0.2; done
 }
+
+copy_tree() { # SOURCE TARGET; copies regular files and their directories, because volumes have no links
+  mkdir -p "$2"
+  (cd "$1" && find . -type f -exec cp --parents --no-preserve=mode --target-directory "$2" {} +)
+}
+bytes_in() { # DIRECTORY...; prints the sum of the sizes of all files
+  find "$@" -type f -printf '%s\n' | awk '{ sum += $1 } END { printf "%.0f\n", sum }'
+}
