@@ -351,7 +351,7 @@ spec:
   matchConstraints:
     resourceRules:
       - apiGroups: [moorage.io]
-        apiVersions: [v1beta1]
+        apiVersions: ["*"]
         resources: [storageclusters]
         operations: [UPDATE]
   matchConditions:

@@ -107,7 +107,13 @@ class MembershipPlannerTest {
     @Test
     void preparedNodeJoinsAlthoughAnotherOneHasFewerReplicasNow() {
         ReplicaInfo.Builder prepared = ready().clearMembers().setState(ReplicaState.REPLICA_STATE_JOINING);
-        assertThat(plan(POLICY, Map.of("c.1", Duration.ofMinutes(11)), node("a", "1", leader()), node("b", "1", ready()), node("d", "1", prepared), node("e", "1", null)))
+        assertThat(plan(
+                        POLICY,
+                        Map.of("c.1", Duration.ofMinutes(11)),
+                        node("a", "1", leader()),
+                        node("b", "1", ready()),
+                        node("d", "1", prepared),
+                        node("e", "1", null)))
                 .singleElement()
                 .isInstanceOf(MembershipStep.Reconfigure.class);
     }

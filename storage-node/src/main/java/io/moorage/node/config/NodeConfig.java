@@ -130,7 +130,7 @@ public record NodeConfig(
                 new Raft(
                         settings.duration("raft.election-timeout", Duration.ofMillis(1500), 300, 60_000),
                         settings.size("raft.snapshot-log-bytes", 64 * MIB, MIB, Long.MAX_VALUE),
-                        settings.number("raft.snapshot-log-entries", 5_000, 100, Long.MAX_VALUE),
+                        settings.number("raft.snapshot-log-entries", 50_000, 100, Long.MAX_VALUE),
                         settings.number("raft.preserve-log-entries", 4096, 0, Long.MAX_VALUE),
                         settings.size("raft.log-segment-bytes", 32 * MIB, 8 * MIB, 1024 * MIB),
                         (int) settings.number("raft.max-batch-commands", 1024, 1, 4096),

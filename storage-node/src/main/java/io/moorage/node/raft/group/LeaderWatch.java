@@ -109,7 +109,8 @@ public final class LeaderWatch {
                 if (silence.isLeaderLost() && division.getInfo().isFollower()) {
                     askForPreVotes(group, division);
                 }
-            } catch (CallException e) {
+            } catch (CallException | IllegalStateException e) {
+                // Ratis throws the second for a division that has not started yet.
                 LOG.debug("group {} is being opened or removed", group);
             }
         }
@@ -197,8 +198,8 @@ public final class LeaderWatch {
                             || follower.getLeaderInfo().getLastRpcElapsedTimeMs() <= sinceLastRunMs);
             // In a new term this member has just voted, and the leader of that term gets its time.
             if (isHeard || !info.isFollower() || info.getCurrentTerm() != term) {
-                // A member that has just started asks at once. If the group has a leader, the others refuse.
-                runs = term < 0 && leader == null ? silentRuns : 0;
+                // A member that has just restarted asks at once. If the group has a leader, the others refuse.
+                runs = term < 0 && leader == null && info.getCurrentTerm() > 0 ? silentRuns : 0;
                 term = info.getCurrentTerm();
                 downRuns = 0;
                 return;

@@ -16,6 +16,12 @@ import org.apache.ratis.server.protocol.TermIndex;
  * <p>For the apply thread, except {@link #flushed}, which is thread-safe.
  */
 final class SnapshotFlusher {
+    /**
+     * Entries after which the state is flushed even if no snapshot is due. A JVM that has just started replays them in about 1.5 s.
+     * Snapshots are rarer, because they delete the log that an absent member needs.
+     */
+    static final int MAX_REPLAY_ENTRIES = 5_000;
+
     private final Flush flush;
     private final Consumer<Exception> onFailure;
     private final NodeConfig.Raft limits;
@@ -27,7 +33,8 @@ final class SnapshotFlusher {
     private volatile long epoch;
 
     private long lastFlushIndex;
-    private long bytesSinceFlush;
+    private long lastSnapshotIndex;
+    private long bytesSinceSnapshot;
 
     /** Makes everything applied so far durable. */
     interface Flush {
@@ -60,30 +67,35 @@ final class SnapshotFlusher {
             flushed = position;
         }
         lastFlushIndex = position.getIndex();
-        bytesSinceFlush = 0;
+        lastSnapshotIndex = position.getIndex();
+        bytesSinceSnapshot = 0;
     }
 
     /** To be called after each applied entry. @param entryBytes its size in the log */
     void applied(TermIndex position, int entryBytes) {
-        bytesSinceFlush += entryBytes;
-        boolean isDue = bytesSinceFlush > limits.snapshotLogBytes()
-                || position.getIndex() - lastFlushIndex >= limits.snapshotLogEntries();
+        bytesSinceSnapshot += entryBytes;
+        boolean isSnapshotDue = bytesSinceSnapshot > limits.snapshotLogBytes()
+                || position.getIndex() - lastSnapshotIndex >= limits.snapshotLogEntries();
+        boolean isDue = isSnapshotDue || position.getIndex() - lastFlushIndex >= MAX_REPLAY_ENTRIES;
         if (!isDue || !running.compareAndSet(false, true)) {
             return;
         }
         try {
             long startEpoch = epoch;
-            executor.execute(() -> run(position, startEpoch));
+            executor.execute(() -> run(position, startEpoch, isSnapshotDue));
             lastFlushIndex = position.getIndex();
-            bytesSinceFlush = 0;
+            if (isSnapshotDue) {
+                lastSnapshotIndex = position.getIndex();
+                bytesSinceSnapshot = 0;
+            }
         } catch (RejectedExecutionException e) {
             running.set(false);
         }
     }
 
-    private void run(TermIndex position, long startEpoch) {
+    private void run(TermIndex position, long startEpoch, boolean isSnapshotDue) {
         try {
-            if (flush.run() && finish(position, startEpoch)) {
+            if (flush.run() && isSnapshotDue && finish(position, startEpoch)) {
                 requestSnapshot.run();
             }
         } catch (IOException | RuntimeException e) {

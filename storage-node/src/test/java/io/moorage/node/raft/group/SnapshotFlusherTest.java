@@ -27,6 +27,10 @@ class SnapshotFlusherTest {
 
     @BeforeEach
     void start() throws Exception {
+        start(ENTRIES);
+    }
+
+    private void start(int entries) throws Exception {
         NodeConfig config = NodeConfig.load(
                 null,
                 Map.of(
@@ -37,7 +41,7 @@ class SnapshotFlusherTest {
                         "MOORAGE_STORAGE_DIRECTORY",
                         "/data/moorage",
                         "MOORAGE_RAFT_SNAPSHOT_LOG_ENTRIES",
-                        "" + ENTRIES,
+                        "" + entries,
                         "MOORAGE_RAFT_SNAPSHOT_LOG_BYTES",
                         "" + BYTES));
         flusher =
@@ -87,6 +91,17 @@ class SnapshotFlusherTest {
         tasks.remove().run();
         apply(1004, 1);
         assertThat(tasks).as("bytes applied during the flush count").hasSize(1);
+    }
+
+    @Test
+    void flushesBetweenSnapshotsToBoundTheReplay() throws Exception {
+        start(2 * SnapshotFlusher.MAX_REPLAY_ENTRIES);
+        apply(1000 + SnapshotFlusher.MAX_REPLAY_ENTRIES, 1);
+        tasks.remove().run();
+        assertThat(snapshots).isZero();
+        apply(1000 + 2 * SnapshotFlusher.MAX_REPLAY_ENTRIES, 1);
+        tasks.remove().run();
+        assertThat(snapshots).isEqualTo(1);
     }
 
     @Test
