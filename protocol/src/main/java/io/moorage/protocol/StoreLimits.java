@@ -52,6 +52,12 @@ public final class StoreLimits {
 
     public static final int MAX_PIN_NAME = 253;
 
+    /** Snapshots of a volume that belong to no Snapshot resource. */
+    public static final int MAX_SNAPSHOTS = 1000;
+
+    /** Keys that one command restores. */
+    public static final int MAX_RESTORED_KEYS = 25_000;
+
     /** Entries and versions that one command moves to another volume. */
     public static final int MAX_MOVE_TREE = 1000;
 

@@ -25,6 +25,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * entries, ten million or more. Then sweeps follow each other every 100 ms, up to 10,000 records per second, until they have seen all
  * records. The same happens if a volume has much history and no pin: a snapshot may have been created and released between two
  * looks. Sweeps also give back the extents that a deleted volume had borrowed.
+ *
+ * <p>A history window leaves records behind as fast as clients write. So a sweep that frees a tenth of its records is also followed by
+ * the next one after 100 ms.
  */
 final class HistorySweeper {
     private static final int LIMIT = 1000;
@@ -35,8 +38,11 @@ final class HistorySweeper {
     private final Map<UUID, Progress> groups = new ConcurrentHashMap<>();
 
     private static final class Progress {
-        /** Versions of the snapshots and backups that were there at the last look. */
+        /** Versions of the snapshots, the backups and the specs with a history window that were there at the last look. */
         private volatile Set<Long> snapshots = Set.of();
+
+        /** Whether the last sweep freed so much that the next one should follow soon. */
+        private volatile boolean isProductive;
 
         private final AtomicInteger urgentPasses = new AtomicInteger();
         private final AtomicBoolean inFlight = new AtomicBoolean();
@@ -60,7 +66,10 @@ final class HistorySweeper {
                 long history = volume.getUsage().getHistoryEntries();
                 List<Pin> pins = view.pins(volume.getId());
                 hasHistory |= history > 0;
-                hasMuchGarbage |= history > LIMIT && pins.isEmpty();
+                hasMuchGarbage |= history > LIMIT && pins.isEmpty() && !volume.hasHistoryHorizon();
+                if (volume.hasHistoryHorizon()) {
+                    snapshots.add(volume.getVersion());
+                }
                 for (Pin pin : pins) {
                     hasHistory = true;
                     if (pin.getKind() != PinKind.PIN_KIND_READER) {
@@ -86,7 +95,7 @@ final class HistorySweeper {
     /** To be called every 100 ms for each group that this node leads. */
     void runIfUrgent(UUID group) {
         Progress progress = groups.get(group);
-        if (progress != null && progress.urgentPasses.get() > 0) {
+        if (progress != null && (progress.isProductive || progress.urgentPasses.get() > 0)) {
             sweep(group, progress);
         }
     }
@@ -100,6 +109,7 @@ final class HistorySweeper {
                 .build();
         try {
             raft.propose(group, sweep).whenComplete((result, failure) -> {
+                progress.isProductive = failure == null && result.getSweep().getFreed() >= LIMIT / 10;
                 if (failure == null && !result.getSweep().getMore()) {
                     progress.urgentPasses.updateAndGet(passes -> Math.max(0, passes - 1));
                 }

@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import io.moorage.node.disk.DiskSpace;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.replica.Replica;
+import io.moorage.node.store.HistoryReader;
 import io.moorage.node.store.StoreView;
 import io.moorage.node.store.StoreView.EntryPage;
 import io.moorage.node.store.command.CommandValidator;
@@ -24,6 +25,8 @@ import io.moorage.protocol.v1.ListVersionsRequest;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.ReadConcern;
+import io.moorage.protocol.v1.ReadHistoryRequest;
+import io.moorage.protocol.v1.ReadHistoryResponse;
 import io.moorage.protocol.v1.ReadLeaseRequest;
 import io.moorage.protocol.v1.ReadLeaseResponse;
 import io.moorage.protocol.v1.StatRequest;
@@ -34,6 +37,7 @@ import io.moorage.protocol.v1.SubmitResponse;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.VersionSelector;
 import io.moorage.protocol.v1.Volume;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -86,6 +90,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                 case READ_LOG -> feed.readLog(call.getReadLog());
                 case READ_LEASE -> readLease(call.getReadLease(), deadline);
                 case LIST_VERSIONS -> listVersions(call.getListVersions(), deadline);
+                case READ_HISTORY -> readHistory(call.getReadHistory(), deadline);
                 case CALL_NOT_SET -> throw Refusal.invalid("this node does not know this kind of call; upgrade it");
             };
         } catch (RuntimeException e) {
@@ -116,6 +121,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         return switch (command.getOperationCase()) {
             case PUT, APPEND, COPY, MAKE_DIRECTORY, CREATE_VOLUME, COMPOSE, SET_ATTRIBUTES, HOLD_EXTENTS, MOVE_TREE ->
                 true;
+            case COPY_AS_OF, RESTORE_STATE -> true;
             case TRANSACT -> takesSpace(command.getTransact());
             default -> false;
         };
@@ -170,7 +176,11 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         long asOf = request.getConcern().getAsOfVersion();
         if (request.getVersion().getWhichCase() != VersionSelector.WhichCase.WHICH_NOT_SET) {
             if (asOf != 0) {
-                throw Refusal.invalid("version and concern.as_of_version exclude each other; give one of them");
+                VersionSelector selector = request.getVersion();
+                return view.stat(volume, key, asOf, request.getHidden())
+                        .filter(entry -> selector.hasNullVersion()
+                                ? !entry.getVersioned()
+                                : entry.getVersion() == selector.getVersion());
             }
             return view.version(volume, key, request.getVersion(), request.getHidden());
         }
@@ -219,15 +229,31 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         });
     }
 
+    private CompletableFuture<Answer.Builder> readHistory(ReadHistoryRequest request, long deadline) {
+        return read(request.getGroupId(), request.getConcern(), deadline, view -> {
+            HistoryReader history = view.history(request.getVolumeId());
+            ReadHistoryResponse.Builder response =
+                    ReadHistoryResponse.newBuilder().setAppliedVersion(view.version());
+            switch (request.getQueryCase()) {
+                case DIFFERENCE -> response.setDifference(history.difference(request.getDifference()));
+                case VERSION_AT_MS -> response.setVersion(history.versionAt(request.getVersionAtMs()));
+                case SPACE_OF_PIN -> response.setSpace(history.exclusiveSpace(request.getSpaceOfPin()));
+                case QUERY_NOT_SET -> throw Refusal.invalid("this node does not know this kind of query; upgrade it");
+            }
+            return Answer.newBuilder().setReadHistory(response);
+        });
+    }
+
     private CompletableFuture<Answer.Builder> listVolumes(ListVolumesRequest request, long deadline) {
         return read(request.getGroupId(), request.getConcern(), deadline, view -> {
             ListVolumesResponse.Builder response =
                     ListVolumesResponse.newBuilder().setAppliedVersion(view.version());
-            for (Volume volume : view.volumes()) {
-                boolean matches = (request.getName().isEmpty()
-                                || request.getName().equals(volume.getSpec().getName()))
-                        && (request.getId() == 0 || request.getId() == volume.getId());
-                if (matches) {
+            List<Volume> volumes = request.getId() == 0
+                    ? view.volumes()
+                    : view.volume(request.getId()).stream().toList();
+            for (Volume volume : volumes) {
+                if (request.getName().isEmpty()
+                        || request.getName().equals(volume.getSpec().getName())) {
                     response.addVolumes(volume);
                     if (request.getWithSnapshots()) {
                         response.addAllSnapshots(view.snapshots(volume.getId()));

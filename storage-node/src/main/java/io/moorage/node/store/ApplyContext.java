@@ -48,6 +48,7 @@ final class ApplyContext {
 
     final ChangeFeedWriter changeFeed;
     final ExtentOutbox outbox;
+    final HistoryWindow historyWindow;
     private final HeldExtents heldExtents;
     private final CurrentEntries entries;
     private final EntryOperations entryOperations;
@@ -56,6 +57,7 @@ final class ApplyContext {
     private final ComposeOperation compose;
     private final VersionOperations versions;
     private final PinOperations pins;
+    private final RestoreOperation restore;
     private final TransactOperations transactions;
 
     ApplyContext(Transaction transaction, Volumes volumes, Leases leases, long timeMs, long leaseMs, int format) {
@@ -67,6 +69,7 @@ final class ApplyContext {
         this.format = format;
         this.changeFeed = new ChangeFeedWriter(this);
         this.outbox = new ExtentOutbox(this);
+        this.historyWindow = new HistoryWindow(this);
         this.heldExtents = new HeldExtents(this);
         this.entries = new CurrentEntries(this, changeFeed);
         this.versions = new VersionOperations(this, entries);
@@ -75,6 +78,7 @@ final class ApplyContext {
         this.treeMove = new TreeMove(this, entries, versions);
         this.compose = new ComposeOperation(this, entries);
         this.pins = new PinOperations(this, entries, versions);
+        this.restore = new RestoreOperation(this, entries, pins);
         this.transactions = new TransactOperations(this, entries);
     }
 
@@ -95,6 +99,8 @@ final class ApplyContext {
             case DELETE_TREE -> result.setTree(trees.deleteTree(volume(command), command.getDeleteTree()));
             case RENAME -> result.setTree(trees.rename(volume(command), command.getRename()));
             case COPY -> result.setTree(trees.copy(volume(command), command.getCopy()));
+            case COPY_AS_OF -> result.setTree(trees.copyAsOf(volume(command), command.getCopyAsOf()));
+            case RESTORE_STATE -> result.setRestore(restore.restore(volume(command), command.getRestoreState()));
             case COMPOSE -> result.setChange(compose.compose(volume(command), command.getCompose()));
             case SET_ATTRIBUTES ->
                 result.setChange(versions.setAttributes(volume(command), command.getSetAttributes()));
@@ -179,6 +185,7 @@ final class ApplyContext {
                 volumes.all().forEach(VolumeState::assignOwnerId);
             }
             format = next;
+            volumes.all().forEach(historyWindow::applySpec);
             transaction.put(Family.META, Keys.FORMAT, GroupStore.formatRecord(next));
         }
     }
@@ -217,6 +224,15 @@ final class ApplyContext {
                     "the upload was opened " + age / 60_000 + " minutes ago, and must be completed within "
                             + StoreLimits.MAX_UPLOAD_TIME.toMinutes() + ": send it again, in smaller parts");
         }
+    }
+
+    /** @throws Refusal INVALID_ARGUMENT or COMPACTED, unless a version is before the present command and its state is retained */
+    void requireEarlierState(VolumeState volume, long earlier) {
+        if (earlier <= 0 || earlier >= version) {
+            throw Refusal.invalid("version " + earlier + " is not an earlier state of volume '" + volume.spec.getName()
+                    + "'; use the version of a snapshot");
+        }
+        volume.retained(leaseMs).require(earlier);
     }
 
     private VolumeState volume(Command command) {

@@ -13,7 +13,7 @@ import java.util.Arrays;
  * in step: counters of the volume, references to extents, leases, the change feed, and up to two copies of the old entry.
  *
  * <ul>
- *   <li>If a pin (a snapshot or a reader) protects the old entry, a {@link HistoryRecord} keeps it until the pin is gone.
+ *   <li>While a pin (a snapshot or a reader) or the history window protects the old entry, a {@link HistoryRecord} keeps it.
  *   <li>If the volume has versioning, it becomes one of the {@link NoncurrentVersions}.
  * </ul>
  *
@@ -29,10 +29,16 @@ final class CurrentEntries {
     private final NoncurrentVersions noncurrent;
 
     /**
-     * What a key held from one version, which is in the record's key, to another, {@code replacedAt}. If the two are equal, the
-     * key did not hold the entry then: it is a noncurrent version that was deleted while a client read it.
+     * What a key held from one version, which is in the record's key, to another, {@code replacedAt}. If that interval is empty, the
+     * entry is a noncurrent version that was deleted while a client read it.
      */
     record HistoryRecord(long replacedAt, Entry entry) {
+        /** The version in the key of an addition record. Its entry is empty, and {@code replacedAt} is the version that added the key. */
+        static final long ADDITION = 0;
+
+        /** Added to a deleted noncurrent version in the key of its record, where it could otherwise collide with a current one. */
+        static final long NONCURRENT = 1L << 62;
+
         static HistoryRecord parse(byte[] value) {
             return new HistoryRecord(
                     ByteBuffer.wrap(value).getLong(),
@@ -49,7 +55,7 @@ final class CurrentEntries {
 
         /** @param since the version in the record's key */
         boolean wasCurrent(long since) {
-            return since != replacedAt;
+            return since < replacedAt && since != ADDITION;
         }
     }
 
@@ -245,7 +251,8 @@ final class CurrentEntries {
     void removeNoncurrent(VolumeState volume, byte[] key, Entry entry) {
         noncurrent.remove(volume, key, entry);
         if (volume.isRead(entry.getVersion(), context.version, context.leaseMs)) {
-            addHistory(volume, key, context.version, entry);
+            long since = context.format() >= 5 ? HistoryRecord.NONCURRENT + entry.getVersion() : context.version;
+            addHistory(volume, key, since, entry);
         } else {
             references.releaseAll(volume, entry);
         }
@@ -313,9 +320,26 @@ final class CurrentEntries {
                 Family.HISTORY, Keys.version(volume.id, key, since), new HistoryRecord(context.version, old).toBytes());
         volume.historyEntries++;
         volume.dirty = true;
+        context.historyWindow.markChange(volume);
     }
 
-    /** Updates the keys of the leases and the change feed. */
+    /**
+     * Keeps the addition record that {@link StateComparison} needs. Only keys with a current entry have one, so temporary keys leave
+     * nothing behind.
+     */
+    private void trackAddition(VolumeState volume, byte[] key, Entry old, Entry now) {
+        if (old == null && now != null && volume.needsAddition(context.version, context.leaseMs)) {
+            addHistory(volume, key, HistoryRecord.ADDITION, Entry.getDefaultInstance());
+        } else if (now == null && volume.historyEntries > 0) {
+            byte[] record = Keys.addition(volume.id, key);
+            if (context.transaction.get(Family.HISTORY, record) != null) {
+                context.transaction.delete(Family.HISTORY, record);
+                volume.historyEntries--;
+            }
+        }
+    }
+
+    /** Updates the keys of the leases, the change feed and the addition record. */
     private void publish(VolumeState volume, byte[] key, Entry old, Entry now, Cause cause) {
         if (old != null || now != null) {
             context.leases.moveKey(
@@ -327,6 +351,7 @@ final class CurrentEntries {
         }
         if ((old != null || now != null || cause.deleteMarker()) && !Keys.isHidden(key)) {
             changeFeed.record(volume, key, old, now, cause);
+            trackAddition(volume, key, old, now);
         }
     }
 

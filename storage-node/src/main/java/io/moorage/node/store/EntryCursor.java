@@ -5,7 +5,9 @@ import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.CurrentEntries.HistoryRecord;
 import io.moorage.node.store.StoreView.EntryPage;
+import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -25,12 +27,20 @@ final class EntryCursor implements AutoCloseable {
 
     private final KeyValueReader reader;
     private final long asOf;
+    private final long maxSkippedKeys;
+    private long skippedKeys;
     private Cursor current;
     /** Null if the present state is read. */
     private Cursor history;
 
-    /** @param asOf the version to read, which a pin must protect; 0: the present state */
+    /** @param asOf the version to read, which must be retained; 0: the present state */
     EntryCursor(KeyValueReader reader, long asOf) {
+        this(reader, asOf, Long.MAX_VALUE);
+    }
+
+    /** @param maxSkippedKeys keys of other states that the cursor passes before it refuses with TOO_LARGE */
+    EntryCursor(KeyValueReader reader, long asOf, long maxSkippedKeys) {
+        this.maxSkippedKeys = maxSkippedKeys;
         this.reader = reader;
         this.asOf = asOf;
     }
@@ -45,11 +55,21 @@ final class EntryCursor implements AutoCloseable {
         // Newest first, beginning with the newest that is not too new.
         try (Cursor cursor =
                 reader.range(Family.HISTORY, Keys.version(volume, key, asOf), Keys.version(volume, key, 0))) {
-            for (; cursor.valid(); cursor.next()) {
-                HistoryRecord record = HistoryRecord.parse(cursor.value());
-                if (record.wasCurrent(Keys.versionOf(cursor.key()))) {
-                    return asOf < record.replacedAt() ? record.entry() : null;
-                }
+            return formerEntry(cursor, Keys.addition(volume, key), asOf);
+        }
+    }
+
+    /**
+     * Returns the entry that a key had at a version and that has been replaced since, or null.
+     *
+     * @param history at the key's newest record that is not newer than the version
+     * @param end the first record after the key's versions
+     */
+    static Entry formerEntry(Cursor history, byte[] end, long version) {
+        for (; history.valid() && Arrays.compareUnsigned(history.key(), end) < 0; history.next()) {
+            HistoryRecord record = HistoryRecord.parse(history.value());
+            if (record.wasCurrent(Keys.versionOf(history.key()))) {
+                return version < record.replacedAt() ? record.entry() : null;
             }
         }
         return null;
@@ -76,16 +96,24 @@ final class EntryCursor implements AutoCloseable {
                 found = asOf == 0 || CurrentEntries.currentSince(entry) <= asOf ? entry : null;
                 current.next();
             }
-            while (history != null && history.valid() && Arrays.equals(Keys.entryOfVersion(history.key()), key)) {
-                long since = Keys.versionOf(history.key());
-                if (found == null && since <= asOf) {
-                    HistoryRecord record = HistoryRecord.parse(history.value());
-                    found = record.wasCurrent(since) && asOf < record.replacedAt() ? record.entry() : null;
+            if (Arrays.equals(historyKey, key)) {
+                // Seeks instead of steps, because a history window may keep millions of versions of one key.
+                long volume = Keys.volumeOf(key);
+                byte[] name = Keys.keyBytesOfEntry(key);
+                if (found == null) {
+                    history.seek(Keys.version(volume, name, asOf));
+                    found = formerEntry(history, Keys.addition(volume, name), asOf);
                 }
-                history.next();
+                history.seek(Keys.afterKey(volume, name));
             }
             if (found != null) {
                 return Optional.of(new Step(key, found));
+            }
+            if (++skippedKeys > maxSkippedKeys) {
+                throw Refusal.of(
+                        ErrorCode.ERROR_CODE_TOO_LARGE,
+                        "the directory has or had more than " + maxSkippedKeys + " keys that did not exist at version "
+                                + asOf + "; name its subdirectories or files one by one");
             }
         }
         return Optional.empty();

@@ -1,6 +1,7 @@
 package io.moorage.node.store;
 
 import com.google.protobuf.ByteString;
+import io.moorage.node.store.CurrentEntries.HistoryRecord;
 import io.moorage.node.store.command.KeyRules;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -29,6 +30,8 @@ final class Keys {
 
     private static final byte[] FEED_VALUES = ascii("feed/");
     private static final byte[] VERSIONING = ascii("versioning/");
+    private static final byte[] TIME_MARK = ascii("time/");
+    private static final byte[] LEASE_MARK = ascii("uptime/");
 
     /** What follows the key in the families VERSIONS and HISTORY: a zero byte and the complement of the version. */
     private static final int VERSION_SUFFIX_BYTES = 9;
@@ -112,6 +115,24 @@ final class Keys {
         return ByteBuffer.wrap(record).getLong(FEED_VALUES.length + 8);
     }
 
+    /** A mark of the {@link HistoryWindow} by group time. Later times sort first. */
+    static byte[] timeMark(long volume, long timeMs) {
+        return mark(TIME_MARK, volume, timeMs);
+    }
+
+    /** A mark of the {@link HistoryWindow} by lease time. Later times sort first. */
+    static byte[] leaseMark(long volume, long leaseMs) {
+        return mark(LEASE_MARK, volume, leaseMs);
+    }
+
+    private static byte[] mark(byte[] kind, long volume, long ms) {
+        return ByteBuffer.allocate(kind.length + 16)
+                .put(kind)
+                .putLong(volume)
+                .putLong(~ms)
+                .array();
+    }
+
     /** Says that a deleted volume has not returned all extents that it borrowed. */
     static byte[] loans(long volume) {
         return ByteBuffer.allocate(LOANS_FROM.length + 8)
@@ -159,6 +180,20 @@ final class Keys {
     /** Notes which noncurrent version is the null version. Sorts after all versions of the key. */
     static byte[] nullVersion(long volume, byte[] key) {
         return version(volume, key, 0);
+    }
+
+    /** The addition record of a key in HISTORY. Sorts after all versions of the key. */
+    static byte[] addition(long volume, byte[] key) {
+        return version(volume, key, HistoryRecord.ADDITION);
+    }
+
+    /** The first possible record of the next key, in HEAD, VERSIONS and HISTORY. */
+    static byte[] afterKey(long volume, byte[] key) {
+        return ByteBuffer.allocate(9 + key.length)
+                .putLong(volume)
+                .put(key)
+                .put((byte) 1)
+                .array();
     }
 
     static long versionOf(byte[] record) {

@@ -5,6 +5,8 @@ import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.CurrentEntries.HistoryRecord;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.SnapshotNames;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
@@ -34,11 +36,29 @@ final class PinOperations {
     }
 
     PinResult create(VolumeState volume, CreatePin create) {
+        return create(volume, create, context.version);
+    }
+
+    /** Creates a snapshot of the state before the present command, which must not have changed anything yet. */
+    void snapshotBeforeCommand(VolumeState volume, String name) {
+        create(
+                volume,
+                CreatePin.newBuilder()
+                        .setName(name)
+                        .setKind(PinKind.PIN_KIND_SNAPSHOT)
+                        .build(),
+                context.version - 1);
+    }
+
+    private PinResult create(VolumeState volume, CreatePin create, long version) {
         Pin existing = volume.pins.get(create.getName());
         if (existing != null && VolumeState.isLive(existing, context.leaseMs)) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_ALREADY_EXISTS,
                     "pin '" + create.getName() + "' exists already in volume '" + volume.spec.getName() + "'");
+        }
+        if (context.format() >= 5 && isLimited(create.getKind(), create.getName())) {
+            checkSnapshotCount(volume);
         }
         PinResult.Builder result = PinResult.newBuilder();
         if (!create.getKey().isEmpty()) {
@@ -51,7 +71,8 @@ final class PinOperations {
                 .setName(create.getName())
                 .setKind(create.getKind())
                 .setVolumeId(volume.id)
-                .setVersion(context.version)
+                .setVersion(version)
+                .setTracksAdditions(context.format() >= 5 && create.getKind() != PinKind.PIN_KIND_READER)
                 .setCreatedAtMs(context.timeMs)
                 .setExpiresAtMs(expiry(create.getTtlMs()));
         if (create.getKind() == PinKind.PIN_KIND_SNAPSHOT || create.getKind() == PinKind.PIN_KIND_BACKUP) {
@@ -61,13 +82,33 @@ final class PinOperations {
         return result.setPin(pin).build();
     }
 
+    /** Snapshot resources do not count, so that snapshots made by hand cannot stop a schedule. */
+    private static boolean isLimited(PinKind kind, String name) {
+        return kind == PinKind.PIN_KIND_SNAPSHOT && !SnapshotNames.isOfResource(name);
+    }
+
+    private static void checkSnapshotCount(VolumeState volume) {
+        long count = volume.pins.values().stream()
+                .filter(pin -> isLimited(pin.getKind(), pin.getName()))
+                .count();
+        if (count >= StoreLimits.MAX_SNAPSHOTS) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_QUOTA_EXCEEDED,
+                    "volume '" + volume.spec.getName() + "' has " + count + " of at most " + StoreLimits.MAX_SNAPSHOTS
+                            + " snapshots; delete one first");
+        }
+    }
+
+    static Refusal notFound(String pin, String volume) {
+        return Refusal.of(
+                ErrorCode.ERROR_CODE_NOT_FOUND,
+                "there is no pin '" + pin + "' in volume '" + volume + "'; it was released, or expired");
+    }
+
     PinResult renew(VolumeState volume, RenewPin renew) {
         Pin pin = volume.pins.get(renew.getName());
         if (pin == null || !VolumeState.isLive(pin, context.leaseMs)) {
-            throw Refusal.of(
-                    ErrorCode.ERROR_CODE_NOT_FOUND,
-                    "there is no pin '" + renew.getName() + "' in volume '" + volume.spec.getName()
-                            + "'; it was released, or expired");
+            throw notFound(renew.getName(), volume.spec.getName());
         }
         Pin renewed = pin.toBuilder().setExpiresAtMs(expiry(renew.getTtlMs())).build();
         put(volume, renewed);
@@ -86,6 +127,7 @@ final class PinOperations {
     /** Removes expired pins and what deleted volumes had borrowed, and looks at a bounded number of history records, from where the last sweep stopped. */
     SweepResult sweep(SweepHistory sweep) {
         for (VolumeState volume : context.volumes.all()) {
+            context.historyWindow.advance(volume);
             for (Pin pin : List.copyOf(volume.pins.values())) {
                 if (!VolumeState.isLive(pin, context.leaseMs)) {
                     remove(volume, pin);
@@ -101,6 +143,10 @@ final class PinOperations {
                 if (seen++ == sweep.getLimit()) {
                     stoppedAt = cursor.key();
                     break;
+                }
+                if (context.droppedVolumes.contains(Keys.volumeOf(cursor.key()))) {
+                    // This log entry deleted the volume, and a transaction still reads the ranges that it has deleted.
+                    continue;
                 }
                 VolumeState volume = context.volumes.byId(Keys.volumeOf(cursor.key()));
                 Invariant.check(volume != null, "history of a volume that is not there");
@@ -128,6 +174,9 @@ final class PinOperations {
     }
 
     private boolean isNeeded(VolumeState volume, long since, HistoryRecord record) {
+        if (since == HistoryRecord.ADDITION) {
+            return volume.needsAddition(record.replacedAt(), context.leaseMs);
+        }
         return record.wasCurrent(since)
                 ? volume.isPinned(since, record.replacedAt(), context.leaseMs)
                 : volume.isRead(record.entry().getVersion(), record.replacedAt(), context.leaseMs);

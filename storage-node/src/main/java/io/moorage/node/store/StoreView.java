@@ -14,7 +14,6 @@ import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
-import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentOwner;
 import io.moorage.protocol.v1.Lease;
@@ -99,7 +98,7 @@ public final class StoreView implements AutoCloseable {
      * Finds the entry under a key. A directory without an entry of its own, but with entries below it, is a DIRECTORY of version
      * 0.
      *
-     * @param asOf an older version, which a pin must protect; 0: this state
+     * @param asOf an older version, which must be retained; 0: this state
      * @param hidden whether hidden keys are allowed
      * @throws Refusal VOLUME_NOT_FOUND, COMPACTED, INVALID_ARGUMENT
      */
@@ -126,7 +125,7 @@ public final class StoreView implements AutoCloseable {
      *
      * @param delimiter empty: none
      * @param limit 1 to 1000, entries and common prefixes together
-     * @param asOf an older version, which a pin must protect; 0: this state
+     * @param asOf an older version, which must be retained; 0: this state
      * @param hidden whether the prefix may begin hidden keys, which are then listed
      * @throws Refusal VOLUME_NOT_FOUND, COMPACTED, INVALID_ARGUMENT
      */
@@ -177,15 +176,21 @@ public final class StoreView implements AutoCloseable {
         if (asOf == 0 || asOf >= version()) {
             return new EntryCursor(view, 0);
         }
-        boolean pinned = pins(volume).stream()
-                .anyMatch(pin -> pin.getVersion() == asOf && VolumeState.isLive(pin, position.leaseMs()));
-        if (!pinned) {
-            throw Refusal.of(
-                    ErrorCode.ERROR_CODE_COMPACTED,
-                    "no snapshot or pin keeps version " + asOf
-                            + " of this volume; read a kept one, or the present state");
-        }
+        retained(volume(volume).orElseThrow()).require(asOf);
         return new EntryCursor(view, asOf);
+    }
+
+    /** Opens the earlier states of a volume. @throws Refusal VOLUME_NOT_FOUND */
+    public HistoryReader history(long id) {
+        Volume volume = volume(id).orElseThrow(() -> Volumes.notFound(id));
+        return new HistoryReader(view, volume, retained(volume));
+    }
+
+    private RetainedStates retained(Volume volume) {
+        return new RetainedStates(
+                pins(volume.getId()),
+                volume.hasHistoryHorizon() ? volume.getHistoryHorizon() : null,
+                position.leaseMs());
     }
 
     /**
@@ -237,7 +242,7 @@ public final class StoreView implements AutoCloseable {
                 .setAppliedVersion(version());
     }
 
-    private static void checkListing(String delimiter, int limit) {
+    static void checkListing(String delimiter, int limit) {
         if (delimiter.length() > StoreLimits.MAX_KEY_BYTES) {
             throw Refusal.invalid("delimiter has " + delimiter.length() + " characters; at most "
                     + StoreLimits.MAX_KEY_BYTES + " are allowed");

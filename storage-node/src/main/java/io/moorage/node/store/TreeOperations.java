@@ -1,12 +1,11 @@
 package io.moorage.node.store;
 
-import io.moorage.node.kv.Family;
-import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.ChangeFeedWriter.Cause;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Copy;
+import io.moorage.protocol.v1.CopyAsOf;
 import io.moorage.protocol.v1.DeleteTree;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
@@ -18,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Commands on a file or on all entries below a directory: rename, copy, delete. They change references to extents only; no content
@@ -53,7 +53,7 @@ final class TreeOperations {
     }
 
     private TreeChange renameTree(VolumeState volume, Rename rename) {
-        Tree tree = tree(volume, rename.getFrom(), rename.getTo(), rename.getTarget());
+        Tree tree = tree(volume, rename.getFrom(), rename.getTo(), rename.getTarget(), 0);
         long growth = 0;
         for (KeyedEntry source : tree.sources) {
             byte[] to = moved(source.key, rename.getFrom(), rename.getTo());
@@ -105,11 +105,21 @@ final class TreeOperations {
     }
 
     TreeChange copy(VolumeState volume, Copy copy) {
-        return isTree(copy.getFrom(), copy.getTo()) ? copyTree(volume, copy) : copyFile(volume, copy);
+        return copy(volume, copy, 0);
     }
 
-    private TreeChange copyTree(VolumeState volume, Copy copy) {
-        Tree tree = tree(volume, copy.getFrom(), copy.getTo(), copy.getTarget());
+    TreeChange copyAsOf(VolumeState volume, CopyAsOf copy) {
+        context.requireEarlierState(volume, copy.getVersion());
+        return copy(volume, copy.getCopy(), copy.getVersion());
+    }
+
+    /** @param asOf version of the state that has the source; 0: the present state */
+    private TreeChange copy(VolumeState volume, Copy copy, long asOf) {
+        return isTree(copy.getFrom(), copy.getTo()) ? copyTree(volume, copy, asOf) : copyFile(volume, copy, asOf);
+    }
+
+    private TreeChange copyTree(VolumeState volume, Copy copy, long asOf) {
+        Tree tree = tree(volume, copy.getFrom(), copy.getTo(), copy.getTarget(), asOf);
         volume.checkQuota(
                 KeyRules.isHidden(copy.getTo()) ? 0 : tree.sources.size(),
                 tree.sources.stream()
@@ -126,10 +136,12 @@ final class TreeOperations {
         return TreeChange.newBuilder().setEntries(tree.sources.size()).build();
     }
 
-    private TreeChange copyFile(VolumeState volume, Copy copy) {
+    private TreeChange copyFile(VolumeState volume, Copy copy, long asOf) {
         byte[] from = KeyRules.file(copy.getFrom(), context.hidden);
         byte[] to = KeyRules.file(copy.getTo(), context.hidden);
-        Entry source = versions.require(volume, copy.getFrom(), from, copy.getSourceVersion());
+        Entry source = asOf == 0
+                ? versions.require(volume, copy.getFrom(), from, copy.getSourceVersion())
+                : requireAsOf(volume, from, asOf);
         Preconditions.check(copy.getSource(), copy.getFrom(), source);
         Entry target = context.currentEntry(volume.id, to);
         Preconditions.check(copy.getTarget(), copy.getTo(), target);
@@ -141,6 +153,18 @@ final class TreeOperations {
                 .setEntries(1)
                 .setEntry(CurrentEntries.describe(copy.getTo(), store(volume, from, to, target, copied)))
                 .build();
+    }
+
+    private Entry requireAsOf(VolumeState volume, byte[] key, long asOf) {
+        try (EntryCursor cursor = new EntryCursor(context.transaction, asOf)) {
+            Entry entry = cursor.get(volume.id, key);
+            if (entry == null) {
+                throw Refusal.of(
+                        ErrorCode.ERROR_CODE_NOT_FOUND,
+                        "there was no file " + KeyRules.show(Keys.text(key)) + " at version " + asOf);
+            }
+            return entry;
+        }
     }
 
     private Entry store(VolumeState volume, byte[] from, byte[] to, Entry target, Entry copied) {
@@ -200,7 +224,7 @@ final class TreeOperations {
     TreeChange deleteTree(VolumeState volume, DeleteTree delete) {
         String prefix = delete.getPrefix();
         byte[] prefixKey = prefix.isEmpty() ? new byte[0] : KeyRules.directory(prefix, context.hidden);
-        List<KeyedEntry> found = below(volume, prefixKey, delete.getLimit());
+        List<KeyedEntry> found = below(volume, prefixKey, delete.getLimit(), 0);
         boolean more = found.size() > delete.getLimit();
         List<KeyedEntry> doomed = more ? found.subList(0, delete.getLimit()) : found;
         doomed.forEach(each -> entries.checkReplaceable(volume, each.key, Keys.text(each.key), each.entry));
@@ -216,14 +240,14 @@ final class TreeOperations {
         return from.endsWith("/");
     }
 
-    private Tree tree(VolumeState volume, String from, String to, Precondition target) {
+    private Tree tree(VolumeState volume, String from, String to, Precondition target, long asOf) {
         byte[] fromKey = KeyRules.directory(from, context.hidden);
         byte[] toKey = KeyRules.directory(to, context.hidden);
-        if (to.startsWith(from)) {
+        if (asOf == 0 && to.startsWith(from)) {
             throw Refusal.invalid("to " + KeyRules.show(to) + " is within from " + KeyRules.show(from)
                     + "; a directory cannot go into itself");
         }
-        List<KeyedEntry> sources = below(volume, fromKey, StoreLimits.MAX_TREE_ENTRIES);
+        List<KeyedEntry> sources = below(volume, fromKey, StoreLimits.MAX_TREE_ENTRIES, asOf);
         if (sources.isEmpty()) {
             throw Refusal.of(ErrorCode.ERROR_CODE_NOT_FOUND, "there is no directory " + KeyRules.show(from));
         }
@@ -245,7 +269,7 @@ final class TreeOperations {
 
     /** Returns the entry of the target directory or null. Refuses a target that is not empty. */
     private Entry targetMarker(VolumeState volume, String to, byte[] toKey, Precondition target) {
-        List<KeyedEntry> present = below(volume, toKey, 1);
+        List<KeyedEntry> present = below(volume, toKey, 1, 0);
         boolean onlyMarker = present.size() == 1 && Arrays.equals(present.get(0).key, toKey);
         if (!present.isEmpty() && !onlyMarker) {
             throw Refusal.of(
@@ -261,13 +285,15 @@ final class TreeOperations {
     }
 
     /** Returns the entries whose keys start with a prefix: up to one more than the limit, so that callers see an excess. */
-    private List<KeyedEntry> below(VolumeState volume, byte[] prefix, int limit) {
+    private List<KeyedEntry> below(VolumeState volume, byte[] prefix, int limit, long asOf) {
         byte[] start = Keys.entry(volume.id, prefix);
         byte[] from = prefix.length == 0 ? Keys.visibleFrom(volume.id) : start;
         List<KeyedEntry> found = new ArrayList<>();
-        try (Cursor cursor = context.transaction.range(Family.HEAD, from, Keys.after(start))) {
-            for (; cursor.valid() && found.size() <= limit; cursor.next()) {
-                found.add(new KeyedEntry(Keys.keyBytesOfEntry(cursor.key()), ApplyContext.parseEntry(cursor.value())));
+        try (EntryCursor cursor = new EntryCursor(context.transaction, asOf, StoreLimits.MAX_TREE_ENTRIES)) {
+            Optional<EntryCursor.Step> step = cursor.seek(from, Keys.after(start));
+            for (; step.isPresent() && found.size() <= limit; step = cursor.next()) {
+                found.add(new KeyedEntry(
+                        Keys.keyBytesOfEntry(step.get().record()), step.get().entry()));
             }
         }
         return found;

@@ -6,6 +6,7 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ExtentPlacement;
+import io.moorage.protocol.v1.HistoryHorizon;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.PinKind;
@@ -43,7 +44,7 @@ final class VolumeState {
     /** Inline extents with two or more references. */
     long sharedInline;
 
-    /** Records that only pins need. */
+    /** Records that only pins and the history window need. */
     long historyEntries;
 
     long noncurrentVersions;
@@ -61,6 +62,9 @@ final class VolumeState {
     long lentExtents;
     /** Extents that others store for this volume. */
     long borrowedExtents;
+
+    /** The oldest state of the {@link HistoryWindow}; null if the volume has none. */
+    HistoryHorizon horizon;
 
     final Placements placements = new Placements();
     final DirectoryVersioning directories = new DirectoryVersioning();
@@ -87,6 +91,7 @@ final class VolumeState {
         noncurrentBytes = usage.getKeptBytes();
         complianceUntilMs = volume.getComplianceUntilMs();
         legalHolds = volume.getLegalHolds();
+        horizon = volume.hasHistoryHorizon() ? volume.getHistoryHorizon() : null;
         ownerId = volume.getOwnerId();
         lentExtents = volume.getLentExtents();
         borrowedExtents = volume.getBorrowedExtents();
@@ -118,8 +123,11 @@ final class VolumeState {
                 noncurrentBytes,
                 legalHolds,
                 sharedInline);
-        return Volume.newBuilder()
-                .setId(id)
+        Volume.Builder volume = Volume.newBuilder();
+        if (horizon != null) {
+            volume.setHistoryHorizon(horizon);
+        }
+        return volume.setId(id)
                 .setSpec(spec)
                 .setCreatedAtMs(createdAtMs)
                 .setVersion(version)
@@ -173,14 +181,18 @@ final class VolumeState {
                 || state == VersioningState.VERSIONING_STATE_SUSPENDED && current.getVersioned();
     }
 
-    /** Whether a pin needs what a key held from the version {@code since} until {@code replaced}. */
+    /** Whether a pin or the history window needs what a key held from the version {@code since} until {@code replaced}. */
     boolean isPinned(long since, long replaced, long leaseMs) {
-        for (Pin pin : pins.values()) {
-            if (isLive(pin, leaseMs) && since <= pin.getVersion() && pin.getVersion() < replaced) {
-                return true;
-            }
-        }
-        return false;
+        return retained(leaseMs).includesAny(since, replaced);
+    }
+
+    /** Whether a comparison with a retained state needs to know that a key was added at this version. */
+    boolean needsAddition(long added, long leaseMs) {
+        return retained(leaseMs).tracksAdditionsOfAny(0, added);
+    }
+
+    RetainedStates retained(long leaseMs) {
+        return new RetainedStates(pins.values(), horizon, leaseMs);
     }
 
     /** Whether a reader may be reading a version that existed from {@code written} until it was deleted permanently. */

@@ -119,6 +119,7 @@ final class Volumes {
         if (context.format() >= 3) {
             volume.assignOwnerId();
         }
+        context.historyWindow.applySpec(volume);
         add(volume);
         // Written again by writeDirty; this makes the transaction count a change.
         context.transaction.put(
@@ -141,6 +142,7 @@ final class Volumes {
         checkVersioning(context, update.getSpec().getVersioning());
         checkNoVersionsAreLost(context, volume, update.getSpec().getVersioning());
         volume.spec = update.getSpec();
+        context.historyWindow.applySpec(volume);
         if (volume.spec.getChanges().getOff()) {
             changeFeed.deleteAll(volume, context.version);
         }
@@ -187,6 +189,7 @@ final class Volumes {
             context.transaction.deleteRange(family, Keys.from(volume.id), Keys.to(volume.id));
         }
         context.leases.removeVolume(context.transaction, volume.id);
+        context.historyWindow.close(volume);
         context.changedVolumes.remove(volume.id);
         context.transaction.deleteRange(Family.META, Keys.feedValues(volume.id, 0), Keys.feedValues(volume.id + 1, 0));
         context.transaction.deleteRange(
@@ -214,6 +217,10 @@ final class Volumes {
         if (volume.historyEntries > 0 && volume.hasSnapshots(context.leaseMs)) {
             throw notEmpty("snapshots of " + name + " keep entries that were deleted or replaced;"
                     + " delete the snapshots first, or force the deletion");
+        }
+        if (volume.historyEntries > 0 && volume.horizon != null) {
+            throw notEmpty("the history window of " + name + " keeps entries that were deleted;"
+                    + " set the window to 0 first, or force the deletion");
         }
     }
 

@@ -28,6 +28,9 @@
  *     by stores of format 2 only; absent: that of the volume</td></tr>
  * <tr><td></td><td>"feed/", volume, version</td><td>inline extents released up to this version that only the change feed still
  *     needs, of each: high half of the id, low half (4 bytes), length (4 bytes)</td></tr>
+ * <tr><td></td><td>"time/", volume, ~group time</td><td>{@code HistoryHorizon}: the volume's last change at that time, see
+ *     {@code HistoryWindow}</td></tr>
+ * <tr><td></td><td>"uptime/", volume, ~lease time</td><td>the same</td></tr>
  * <tr><td></td><td>"sweep"</td><td>the HISTORY key at which the next sweep continues; absent: at the first</td></tr>
  * <tr><td></td><td>"closed"</td><td>empty: the group takes nothing new, because it is to be removed</td></tr>
  * <tr><td></td><td>"predecessor/", group id (16 bytes)</td><td>empty: this group replaced that one, which had lost its
@@ -41,7 +44,10 @@
  *     marker</td></tr>
  * <tr><td></td><td>volume, key, 0 (1 byte), ~0</td><td>which of these versions is the null version; absent: none</td></tr>
  * <tr><td>HISTORY</td><td>volume, key, 0 (1 byte), ~version</td><td>version that replaced it, {@code Entry}: what the key held
- *     from one version to the other, for a pin</td></tr>
+ *     from one version to the other, for a pin or the history window</td></tr>
+ * <tr><td></td><td>volume, key, 0 (1 byte), ~0</td><td>version that added the key, see {@code StateComparison}</td></tr>
+ * <tr><td></td><td>volume, key, 0 (1 byte), ~(version + 2<sup>62</sup>)</td><td>version that deleted it, {@code Entry}: a noncurrent
+ *     version that a client is reading</td></tr>
  * <tr><td>PINS</td><td>volume, name</td><td>{@code Pin}</td></tr>
  * <tr><td>DATA</td><td>volume, extent id (16 bytes)</td><td>the bytes of an inline extent</td></tr>
  * <tr><td>REFS</td><td>volume, extent id (16 bytes)</td><td>references, stored length, CRC32C (4 bytes each), and where the extent is

@@ -8,6 +8,7 @@ import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.Copy;
+import io.moorage.protocol.v1.CopyAsOf;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.CreateVolume;
 import io.moorage.protocol.v1.Delete;
@@ -15,11 +16,14 @@ import io.moorage.protocol.v1.DeleteTree;
 import io.moorage.protocol.v1.MakeDirectory;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.Put;
+import io.moorage.protocol.v1.RaiseFormat;
 import io.moorage.protocol.v1.ReleasePin;
 import io.moorage.protocol.v1.RemoveDirectory;
 import io.moorage.protocol.v1.Rename;
 import io.moorage.protocol.v1.RequestId;
+import io.moorage.protocol.v1.RestoreState;
 import io.moorage.protocol.v1.SweepHistory;
+import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +38,7 @@ final class FileCommands {
     private long index;
     private long sequence;
     private long volume;
+    private boolean withHistory;
 
     FileCommands(long seed) {
         random = new Random(seed);
@@ -54,6 +59,14 @@ final class FileCommands {
                 .build();
     }
 
+    /** Returns a log entry that raises the store to format 5. From then on, commands also use earlier states. */
+    CommandBatch raiseToFormat5() {
+        withHistory = true;
+        return toProto(List.of(Command.newBuilder()
+                .setRaiseFormat(RaiseFormat.newBuilder().setFormat(5))
+                .build()));
+    }
+
     long volume() {
         return volume;
     }
@@ -64,7 +77,8 @@ final class FileCommands {
 
     CommandBatch toProto(List<Command> commands) {
         return CommandBatch.newBuilder()
-                .setTimestampMs(1000 + random.nextInt(1000))
+                .setTimestampMs(1000 + random.nextInt(1000) + (withHistory ? 200 * sequence : 0))
+                .setElapsedMs(withHistory ? 128 * random.nextInt(3) : 0)
                 .addAllCommands(commands)
                 .build();
     }
@@ -73,7 +87,7 @@ final class FileCommands {
         List<Command> commands = new ArrayList<>();
         int size = 1 + random.nextInt(5);
         for (int i = 0; i < size; i++) {
-            commands.add(Command.newBuilder(next(model))
+            commands.add(Command.newBuilder(withHistory && random.nextInt(3) == 0 ? nextOfHistory(model) : next(model))
                     .setVolumeId(volume)
                     .setRequest(RequestId.newBuilder()
                             .setClientHigh(1)
@@ -114,6 +128,33 @@ final class FileCommands {
                             DeleteTree.newBuilder().setPrefix(directory()).setLimit(1 + random.nextInt(3)));
                 }
             }
+        }
+        return command.build();
+    }
+
+    private Command nextOfHistory(FileModel model) {
+        List<Long> retained = model.retained();
+        long version = retained.isEmpty() ? 1 : retained.get(random.nextInt(retained.size()));
+        Command.Builder command = Command.newBuilder();
+        switch (random.nextInt(6)) {
+            case 0 ->
+                command.setUpdateVolume(UpdateVolume.newBuilder()
+                        .setSpec(VolumeSpec.newBuilder().setName("v").setHistoryWindowMs(256 * random.nextInt(3))));
+            case 1 -> command.setSweepHistory(SweepHistory.newBuilder().setLimit(100));
+            case 2 ->
+                command.setCopyAsOf(CopyAsOf.newBuilder()
+                        .setVersion(version)
+                        .setCopy(Copy.newBuilder().setFrom(any()).setTo(any())));
+            case 3 ->
+                command.setRestoreState(RestoreState.newBuilder()
+                        .setVersion(version)
+                        .setLimit(4)
+                        .setStartAfter(any()));
+            default ->
+                command.setRestoreState(RestoreState.newBuilder()
+                        .setVersion(version)
+                        .setPath(random.nextBoolean() ? "" : any())
+                        .setUndoSnapshot("p" + random.nextInt(5)));
         }
         return command.build();
     }

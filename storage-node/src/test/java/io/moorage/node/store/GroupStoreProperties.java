@@ -11,17 +11,26 @@ import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
-import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.StoreView.EntryPage;
+import io.moorage.node.store.command.Versions;
+import io.moorage.protocol.v1.Barrier;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.DeleteTree;
+import io.moorage.protocol.v1.Difference;
+import io.moorage.protocol.v1.DifferencePage;
+import io.moorage.protocol.v1.DifferenceQuery;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.ReleasePin;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.SweepHistory;
+import io.moorage.protocol.v1.UpdateVolume;
+import io.moorage.protocol.v1.Volume;
+import io.moorage.protocol.v1.VolumeSpec;
+import io.moorage.protocol.v1.VolumeUsage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,23 +52,33 @@ class GroupStoreProperties {
     @Property(tries = 400)
     void resultsAndContentsEqualTheModels(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
         FileCommands commands = new FileCommands(seed);
-        GroupStore store = new GroupStore(StoreFormatTest.emptyStore(GroupStore.NEWEST_FORMAT));
+        GroupStore store = new GroupStore(StoreFormatTest.emptyStore(4));
         FileModel model = new FileModel();
         commands.createVolume(store);
+        TreeMap<Long, Long> versionByTime = new TreeMap<>();
         for (int round = 0; round < 25; round++) {
-            List<Command> batch = commands.batch(model);
-            ApplyOutcome outcome = store.apply(1, commands.nextIndex(), commands.toProto(batch));
-            for (int i = 0; i < batch.size(); i++) {
-                Result result = outcome.results().get(i);
-                ErrorCode expected = model.apply(batch.get(i), result.getVersion());
-                ErrorCode actual = result.hasFailure() ? result.getFailure().getCode() : null;
-                assertThat(actual)
-                        .as("seed %d, %s → %s", seed, batch.get(i), result)
-                        .isEqualTo(expected);
-            }
+            // Pins from before the raise have no addition records.
+            CommandBatch batch =
+                    round == seed % 8 ? commands.raiseToFormat5() : commands.toProto(commands.batch(model));
+            applyToBoth(store, model, commands.nextIndex(), batch);
+            versionByTime.put(
+                    store.position().timeMs(), Versions.lastOf(store.position().index()));
             checkContents(store, commands.volume(), model);
+            checkTimes(store, commands.volume(), model, versionByTime);
         }
+        checkExclusiveSpace(store, commands.volume());
         checkReferences(store, commands.volume());
+    }
+
+    private static void applyToBoth(GroupStore store, FileModel model, long index, CommandBatch batch) {
+        List<Result> results = store.apply(1, index, batch).results();
+        model.leaseMs += batch.getElapsedMs();
+        for (int i = 0; i < results.size(); i++) {
+            Result result = results.get(i);
+            ErrorCode expected = model.apply(batch.getCommands(i), result.getVersion());
+            ErrorCode actual = result.hasFailure() ? result.getFailure().getCode() : null;
+            assertThat(actual).as("%s → %s", batch.getCommands(i), result).isEqualTo(expected);
+        }
     }
 
     @Property(tries = 60)
@@ -77,14 +96,14 @@ class GroupStoreProperties {
             FileModel model = new FileModel();
             List<CommandBatch> log = new ArrayList<>();
             log.add(commands.createVolumeBatch());
-            for (int i = 0; i < 20; i++) {
-                List<Command> batch = commands.batch(model);
-                log.add(commands.toProto(batch));
+            first.apply(1, 0, log.get(0));
+            for (int i = 1; i <= 20; i++) {
+                log.add(i == 5 ? commands.raiseToFormat5() : commands.toProto(commands.batch(model)));
+                applyToBoth(first, model, i, log.get(i));
             }
             int flushedAt = (int) (seed % log.size());
             int crashAt = flushedAt + (int) (seed / 7 % (log.size() - flushedAt));
             for (int i = 0; i < log.size(); i++) {
-                first.apply(1, i, log.get(i));
                 second.apply(1, i, log.get(i));
                 third.apply(1, i, log.get(i));
                 if (i == flushedAt) {
@@ -111,9 +130,15 @@ class GroupStoreProperties {
         try (StoreView view = store.view()) {
             assertThat(view.checkReferences(volume).getFaultsList()).isEmpty();
             checkState(view, volume, 0, model.now());
-            for (Map.Entry<Long, TreeMap<String, FileModel.Item>> pin :
-                    model.pinned().entrySet()) {
-                checkState(view, volume, pin.getKey(), pin.getValue());
+            long previous = 0;
+            for (long version : model.retained()) {
+                checkState(view, volume, version, model.stateAt(version));
+                String path = version % 3 == 0 ? "d/" : "";
+                assertThat(difference(view, volume, version, previous, path))
+                        .extracting(Difference::getKey)
+                        .isEqualTo(FileModel.difference(
+                                model.stateAt(version), previous == 0 ? model.now() : model.stateAt(previous), path));
+                previous = version;
             }
             assertThat(view.volume(volume).orElseThrow().getUsage().getEntries())
                     .isEqualTo(model.now().size());
@@ -122,6 +147,63 @@ class GroupStoreProperties {
                             .mapToLong(i -> i.content().length())
                             .sum());
         }
+    }
+
+    /** Reads a difference in pages of two keys. */
+    static List<Difference> difference(StoreView view, long volume, long from, long to, String path) {
+        DifferenceQuery.Builder query = DifferenceQuery.newBuilder()
+                .setFromVersion(from)
+                .setToVersion(to)
+                .setPath(path)
+                .setLimit(2);
+        List<Difference> all = new ArrayList<>();
+        do {
+            DifferencePage page = view.history(volume).difference(query.build());
+            all.addAll(page.getDifferencesList());
+            query.setStartAfter(page.getNextStartAfter());
+        } while (!query.getStartAfter().isEmpty());
+        return all;
+    }
+
+    private static void checkTimes(GroupStore store, long volume, FileModel model, Map<Long, Long> versionByTime) {
+        try (StoreView view = store.view()) {
+            Volume stored = view.volume(volume).orElseThrow();
+            versionByTime.forEach((timeMs, version) -> {
+                if (stored.hasHistoryHorizon()
+                        && version >= stored.getHistoryHorizon().getVersion()) {
+                    long found = view.history(volume).versionAt(timeMs);
+                    assertThat(model.isRetained(found)).isTrue();
+                    assertThat(model.stateAt(found)).isEqualTo(model.stateAt(version));
+                }
+            });
+        }
+    }
+
+    /** Releases the pins one by one. Each must free exactly the space that was reported for it. */
+    private static void checkExclusiveSpace(GroupStore store, long volume) {
+        long stored = applyAndSweep(store, volume, Command.newBuilder().setBarrier(Barrier.getDefaultInstance()))
+                .getStoredBytes();
+        for (Pin pin : store.view().pins(volume)) {
+            stored -= store.view().history(volume).exclusiveSpace(pin.getName()).getBytes();
+            Command.Builder release =
+                    Command.newBuilder().setReleasePin(ReleasePin.newBuilder().setName(pin.getName()));
+            assertThat(applyAndSweep(store, volume, release).getStoredBytes()).isEqualTo(stored);
+        }
+    }
+
+    private static VolumeUsage applyAndSweep(GroupStore store, long volume, Command.Builder command) {
+        // A sweep continues where the last one stopped, so two are needed to reach every record.
+        Command.Builder sweep =
+                Command.newBuilder().setSweepHistory(SweepHistory.newBuilder().setLimit(10_000));
+        store.apply(
+                1,
+                store.position().index() + 1,
+                CommandBatch.newBuilder()
+                        .addCommands(command.setVolumeId(volume))
+                        .addCommands(sweep)
+                        .addCommands(sweep)
+                        .build());
+        return store.view().volume(volume).orElseThrow().getUsage();
     }
 
     private static void checkState(StoreView view, long volume, long asOf, TreeMap<String, FileModel.Item> expected) {
@@ -156,32 +238,19 @@ class GroupStoreProperties {
         return bytes.toStringUtf8();
     }
 
-    /** After all pins are released and swept and all entries deleted, no usage counter may be above zero. */
+    /** Without pins, a history window and entries, no usage counter may be above zero. */
     private static void checkReferences(GroupStore store, long volume) {
-        long index = store.position().index();
-        try (StoreView view = store.view()) {
-            CommandBatch.Builder release = CommandBatch.newBuilder();
-            view.pins(volume)
-                    .forEach(pin -> release.addCommands(Command.newBuilder()
-                            .setVolumeId(volume)
-                            .setReleasePin(ReleasePin.newBuilder().setName(pin.getName()))));
-            // A sweep continues where the last one stopped, so two are needed to reach every record.
-            for (int i = 0; i < 2; i++) {
-                release.addCommands(Command.newBuilder()
-                        .setSweepHistory(SweepHistory.newBuilder().setLimit(10_000)));
-            }
-            release.addCommands(Command.newBuilder()
-                    .setVolumeId(volume)
-                    .setDeleteTree(DeleteTree.newBuilder().setLimit(10_000)));
-            store.apply(1, index + 1, release.build());
-        }
-        try (StoreView view = store.view()) {
-            var usage = view.volume(volume).orElseThrow().getUsage();
-            assertThat(usage.getEntries()).isZero();
-            assertThat(usage.getLogicalBytes()).isZero();
-            assertThat(usage.getStoredBytes()).isZero();
-            assertThat(usage.getHistoryEntries()).isZero();
-        }
+        UpdateVolume.Builder closeWindow =
+                UpdateVolume.newBuilder().setSpec(VolumeSpec.newBuilder().setName("v"));
+        assertThat(applyAndSweep(store, volume, Command.newBuilder().setUpdateVolume(closeWindow))
+                        .getHistoryEntries())
+                .isZero();
+        assertThat(applyAndSweep(
+                        store,
+                        volume,
+                        Command.newBuilder()
+                                .setDeleteTree(DeleteTree.newBuilder().setLimit(10_000))))
+                .isEqualTo(VolumeUsage.getDefaultInstance());
     }
 
     static Map<Family, Map<String, String>> dump(KeyValueStore store) {

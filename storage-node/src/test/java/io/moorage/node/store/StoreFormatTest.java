@@ -43,7 +43,8 @@ class StoreFormatTest {
     private long hash = 17;
 
     @ParameterizedTest
-    @CsvSource({"2, 8366614237567856145", "3, 3639610695440456042", "4, -6361606131572325247"})
+    @CsvSource({"2, 8366614237567856145", "3, 3639610695440456042", "4, -6361606131572325247", "5, -2819302791031078079"
+    })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
         for (long seed = 1; seed <= SEEDS; seed++) {
@@ -70,7 +71,9 @@ class StoreFormatTest {
         GroupStore store = new GroupStore(emptyStore(format));
         commands.createVolume(store);
         for (int round = 0; round < 25; round++) {
-            CommandBatch batch = commands.toProto(commands.batch(model));
+            CommandBatch batch =
+                    format >= 5 && round == 0 ? commands.raiseToFormat5() : commands.toProto(commands.batch(model));
+            model.leaseMs += batch.getElapsedMs();
             List<Result> results = apply(store, commands.nextIndex(), batch);
             for (int i = 0; i < results.size(); i++) {
                 model.apply(batch.getCommands(i), results.get(i).getVersion());

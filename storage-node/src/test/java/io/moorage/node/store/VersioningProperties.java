@@ -16,10 +16,12 @@ import io.moorage.protocol.v1.EntryVersion;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListVersionsResponse;
 import io.moorage.protocol.v1.Pin;
+import io.moorage.protocol.v1.RestoreState;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.VersionSelector;
 import io.moorage.protocol.v1.VolumeUsage;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
 import net.jqwik.api.ForAll;
@@ -36,7 +38,7 @@ class VersioningProperties {
     @Property(tries = 400)
     void resultsAndContentsEqualTheModels(
             @ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed,
-            @ForAll @IntRange(min = 2, max = 3) int format) {
+            @ForAll @IntRange(min = 2, max = GroupStore.NEWEST_FORMAT) int format) {
         GroupStore store = new GroupStore(StoreFormatTest.emptyStore(format));
         store.apply(1, 0, VersionedCommands.createVolume());
         VersionModel model = new VersionModel(format);
@@ -66,7 +68,7 @@ class VersioningProperties {
     @Property(tries = 60)
     void replicasHoldTheSameBytesAfterCrashes(
             @ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed,
-            @ForAll @IntRange(min = 2, max = 3) int format) {
+            @ForAll @IntRange(min = 2, max = GroupStore.NEWEST_FORMAT) int format) {
         MemoryKeyValueStore straight = StoreFormatTest.emptyStore(format);
         MemoryKeyValueStore restarted = StoreFormatTest.emptyStore(format);
         GroupStore first = new GroupStore(straight);
@@ -98,6 +100,64 @@ class VersioningProperties {
         }
         assertThat(second.position()).isEqualTo(first.position());
         assertThat(GroupStoreProperties.dump(restarted)).isEqualTo(GroupStoreProperties.dump(straight));
+    }
+
+    @Property(tries = 150)
+    void restoresBringBackPinnedStatesAndLoseNoVersion(@ForAll long seed) {
+        GroupStore store = new GroupStore(StoreFormatTest.emptyStore(5));
+        store.apply(1, 0, VersionedCommands.createVolume());
+        VersionModel model = new VersionModel(5);
+        VersionedCommands commands = new VersionedCommands(seed, 5);
+        for (int round = 1; round <= 50; round++) {
+            CommandBatch batch = commands.batch(model, round);
+            Iterator<Result> results = store.apply(1, round, batch).results().iterator();
+            batch.getCommandsList()
+                    .forEach(command -> model.apply(
+                            command,
+                            results.next().getVersion(),
+                            store.position().timeMs()));
+        }
+        model.pinned().forEach((pin, expected) -> checkRestore(store, pin, expected));
+        try (StoreView view = store.view()) {
+            assertThat(view.checkReferences(VOLUME).getFaultsList()).isEmpty();
+            model.chains()
+                    .forEach((key, chain) -> chain.stream()
+                            .filter(each -> each.versioned() || each.lock().getLegalHold())
+                            .forEach(each -> {
+                                VersionSelector selector = VersionSelector.newBuilder()
+                                        .setVersion(each.version())
+                                        .build();
+                                check(
+                                        view,
+                                        view.version(VOLUME, key, selector, true)
+                                                .orElseThrow(),
+                                        each);
+                            }));
+        }
+    }
+
+    private static void checkRestore(GroupStore store, long pin, TreeMap<String, VersionModel.Version> expected) {
+        CommandBatch restore = CommandBatch.newBuilder()
+                .addCommands(Command.newBuilder()
+                        .setRestoreState(RestoreState.newBuilder().setVersion(pin)))
+                .build();
+        Result result =
+                store.apply(1, store.position().index() + 1, restore).results().get(0);
+        if (result.getFailure().getCode() == ErrorCode.ERROR_CODE_LOCKED) {
+            return;
+        }
+        try (StoreView view = store.view()) {
+            assertThat(view.list(VOLUME, "", "", "", 1000, 0, false).entries())
+                    .extracting(Entry::getKey)
+                    .containsExactlyElementsOf(expected.keySet());
+            expected.forEach((key, version) -> {
+                Entry entry = view.stat(VOLUME, key, 0, false).orElseThrow();
+                assertThat(GroupStoreProperties.content(view, VOLUME, entry)).isEqualTo(version.content());
+                assertThat(entry.getAttributesList())
+                        .isEqualTo(
+                                view.stat(VOLUME, key, pin, false).orElseThrow().getAttributesList());
+            });
+        }
     }
 
     private static void checkNow(StoreView view, VersionModel model, long seed, int round) {

@@ -15,6 +15,7 @@ import io.moorage.protocol.v1.JoinExtents;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.ReleaseExtents;
+import io.moorage.protocol.v1.RestoreState;
 import io.moorage.protocol.v1.RetentionMode;
 import io.moorage.protocol.v1.SetAttributes;
 import io.moorage.protocol.v1.SetVersioning;
@@ -76,6 +77,8 @@ public final class CommandValidator {
                 KeyRules.any("to", command.getRename().getTo(), hidden);
             }
             case COPY -> checkCopy(command.getCopy(), hidden);
+            case COPY_AS_OF -> checkCopy(command.getCopyAsOf().getCopy(), hidden);
+            case RESTORE_STATE -> checkRestore(command.getRestoreState());
             case COMPOSE -> checkCompose(command.getCompose(), hidden);
             case MAKE_DIRECTORY -> {
                 KeyRules.directory(command.getMakeDirectory().getKey(), hidden);
@@ -133,6 +136,9 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
+        if (command.hasCopyAsOf() || command.hasRestoreState()) {
+            return 5;
+        }
         if (command.hasJoinExtents() || command.hasSetClosed()) {
             return 4;
         }
@@ -288,6 +294,17 @@ public final class CommandValidator {
         if (copy.getFrom().endsWith("/") && hasFileOptions) {
             throw Refusal.invalid("from " + KeyRules.show(copy.getFrom())
                     + " is a directory; source_version, range, attributes, digests and lock are for files");
+        }
+    }
+
+    private static void checkRestore(RestoreState restore) {
+        KeyRules.prefix("path", restore.getPath());
+        KeyRules.prefix("start_after", restore.getStartAfter());
+        if (restore.getLimit() != 0) {
+            checkLimit(restore.getLimit(), StoreLimits.MAX_RESTORED_KEYS);
+        }
+        if (!restore.getUndoSnapshot().isEmpty()) {
+            checkPinName(restore.getUndoSnapshot());
         }
     }
 

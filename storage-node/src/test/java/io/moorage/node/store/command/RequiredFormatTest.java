@@ -3,12 +3,14 @@ package io.moorage.node.store.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.CopyAsOf;
 import io.moorage.protocol.v1.CreateVolume;
 import io.moorage.protocol.v1.Delete;
 import io.moorage.protocol.v1.KvGet;
 import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.Rename;
+import io.moorage.protocol.v1.RestoreState;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -45,6 +47,14 @@ class RequiredFormatTest {
     @MethodSource("newer")
     void commandsThatOldReplicasRefuseNeedFormat3(Command command) {
         assertThat(CommandValidator.requiredFormat(command)).isEqualTo(3);
+    }
+
+    @Test
+    void commandsOnEarlierStatesNeedFormat5() {
+        assertThat(Stream.of(
+                        Command.newBuilder().setCopyAsOf(CopyAsOf.getDefaultInstance()),
+                        Command.newBuilder().setRestoreState(RestoreState.getDefaultInstance())))
+                .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 5);
     }
 
     @Test

@@ -1,0 +1,135 @@
+package io.moorage.node.store;
+
+import com.dynatrace.hash4j.hashing.HashStream64;
+import com.dynatrace.hash4j.hashing.Hashing;
+import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueReader;
+import io.moorage.node.kv.KeyValueReader.Cursor;
+import io.moorage.node.store.CurrentEntries.HistoryRecord;
+import io.moorage.node.store.StateComparison.DifferingKey;
+import io.moorage.node.store.StateComparison.PageLimits;
+import io.moorage.protocol.v1.Difference;
+import io.moorage.protocol.v1.DifferencePage;
+import io.moorage.protocol.v1.DifferenceQuery;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ExclusiveSpace;
+import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.Pin;
+import io.moorage.protocol.v1.Volume;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Answers questions about the earlier states of one volume. Valid until its {@link StoreView} is closed. Not thread-safe. */
+public final class HistoryReader {
+    private static final int MAX_COMPARED_KEYS = 20_000;
+
+    /** Records and extents that {@link #exclusiveSpace} reads. */
+    private static final int MAX_MEASURED = 500_000;
+
+    /** Shared extents whose references {@link #exclusiveSpace} counts in memory. */
+    private static final int MAX_SHARED_EXTENTS = 100_000;
+
+    private final KeyValueReader reader;
+    private final Volume volume;
+    private final RetainedStates retained;
+
+    HistoryReader(KeyValueReader reader, Volume volume, RetainedStates retained) {
+        this.reader = reader;
+        this.volume = volume;
+        this.retained = retained;
+    }
+
+    /** Returns the version that the volume had at a group time. @throws Refusal COMPACTED */
+    public long versionAt(long timeMs) {
+        return HistoryWindow.versionAt(reader, volume, timeMs);
+    }
+
+    /** Returns a page of the keys that differ between two states. @throws Refusal COMPACTED, INVALID_ARGUMENT */
+    public DifferencePage difference(DifferenceQuery query) {
+        StoreView.checkListing("", query.getLimit());
+        StateComparison comparison = new StateComparison(
+                reader, volume.getId(), retained, state(query.getFromVersion()), state(query.getToVersion()));
+        StateComparison.Page page = comparison.page(
+                query.getPath(),
+                query.getStartAfter(),
+                new PageLimits(query.getLimit(), EntryCursor.MAX_PAGE_BYTES, MAX_COMPARED_KEYS));
+        DifferencePage.Builder result = DifferencePage.newBuilder().setNextStartAfter(page.next());
+        page.keys().forEach(each -> result.addDifferences(describe(each)));
+        return result.build();
+    }
+
+    private static long state(long version) {
+        return version == 0 ? StateComparison.PRESENT : version;
+    }
+
+    private static Difference.Builder describe(DifferingKey each) {
+        String key = Keys.text(each.key());
+        Difference.Builder difference = Difference.newBuilder().setKey(key);
+        if (each.from() == null) {
+            difference.setContentId(contentId(each.to()));
+        } else {
+            difference.setFrom(CurrentEntries.describe(key, each.from()));
+        }
+        if (each.to() == null) {
+            difference.setContentId(contentId(each.from()));
+        } else {
+            difference.setTo(CurrentEntries.describe(key, each.to()));
+        }
+        return difference;
+    }
+
+    private static long contentId(Entry entry) {
+        HashStream64 hash = Hashing.xxh3_64().hashStream();
+        entry.getExtentsList().forEach(extent -> hash.putByteArray(extent.toByteArray()));
+        return entry.getSize() == 0 ? 0 : hash.getAsLong();
+    }
+
+    /**
+     * Measures the extents that would be freed with a pin: all their references come from records that no other retained state needs.
+     *
+     * @throws Refusal NOT_FOUND
+     */
+    public ExclusiveSpace exclusiveSpace(String pinName) {
+        Pin pin = retained.pins().stream()
+                .filter(each -> each.getName().equals(pinName))
+                .findFirst()
+                .orElseThrow(
+                        () -> PinOperations.notFound(pinName, volume.getSpec().getName()));
+        RetainedStates others = retained.without(pin);
+        Map<ByteBuffer, Integer> shared = new HashMap<>();
+        long bytes = 0;
+        int measured = 0;
+        try (Cursor cursor = reader.scan(Family.HISTORY, Keys.from(volume.getId()), Keys.to(volume.getId()))) {
+            for (; cursor.valid() && measured++ < MAX_MEASURED && shared.size() < MAX_SHARED_EXTENTS; cursor.next()) {
+                long since = Keys.versionOf(cursor.key());
+                HistoryRecord record = HistoryRecord.parse(cursor.value());
+                if (since <= pin.getVersion()
+                        && pin.getVersion() < record.replacedAt()
+                        && !others.includesAny(since, record.replacedAt())) {
+                    for (Extent extent : record.entry().getExtentsList()) {
+                        bytes += isLastReference(extent, shared) ? extent.getStoredLength() : 0;
+                        measured++;
+                    }
+                }
+            }
+            return ExclusiveSpace.newBuilder()
+                    .setBytes(bytes)
+                    .setComplete(!cursor.valid())
+                    .build();
+        }
+    }
+
+    /** Counts one reference to an extent. @param seen references counted so far, of extents that have more */
+    private boolean isLastReference(Extent extent, Map<ByteBuffer, Integer> seen) {
+        byte[] key = Keys.extent(volume.getId(), extent.getIdHigh(), extent.getIdLow());
+        byte[] record = reader.get(Family.REFS, key);
+        if (record == null) {
+            // The extent is either inline with a single reference, or stored by another volume.
+            return extent.getInline();
+        }
+        ByteBuffer id = ByteBuffer.wrap(key);
+        seen.merge(id, 1, Integer::sum);
+        return seen.remove(id, ExtentRecord.parse(record).references());
+    }
+}

@@ -1,0 +1,124 @@
+package io.moorage.node.store;
+
+import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueReader;
+import io.moorage.node.kv.KeyValueReader.Cursor;
+import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.HistoryHorizon;
+import io.moorage.protocol.v1.Volume;
+import java.time.Instant;
+import java.util.Arrays;
+
+/**
+ * Keeps every state of a volume readable for {@code spec.history_window_ms}. The window acts like a pin on all versions from its
+ * <em>horizon</em> on, and sweeps move the horizon forward.
+ *
+ * <p>Each log entry that changes the volume writes two <em>marks</em> with its version. The one under the group time translates a
+ * reader's time into a version. The one under the lease time moves the horizon, so that a wall clock that jumps forward discards
+ * nothing. Marks sort newest first: one seek finds the last change at or before a time.
+ */
+final class HistoryWindow {
+    private final ApplyContext context;
+
+    HistoryWindow(ApplyContext context) {
+        this.context = context;
+    }
+
+    /** Opens or closes the window according to the volume's spec. A new window begins with the present state. */
+    void applySpec(VolumeState volume) {
+        if (context.format() < 5 || volume.spec.getHistoryWindowMs() <= 0) {
+            close(volume);
+        } else if (volume.horizon == null) {
+            volume.horizon = now();
+            volume.dirty = true;
+            markChange(volume);
+        }
+    }
+
+    /** Deletes the marks of a volume. Sweeps then free its history. */
+    void close(VolumeState volume) {
+        if (volume.horizon != null) {
+            deleteMarksBefore(volume, Long.MAX_VALUE, Long.MAX_VALUE);
+            volume.horizon = null;
+            volume.dirty = true;
+        }
+    }
+
+    /** Records that the present command changes the volume. */
+    void markChange(VolumeState volume) {
+        if (volume.horizon != null) {
+            byte[] mark = now().toByteArray();
+            context.transaction.put(Family.META, Keys.timeMark(volume.id, context.timeMs), mark);
+            context.transaction.put(Family.META, Keys.leaseMark(volume.id, context.leaseMs), mark);
+        }
+    }
+
+    /** Moves the horizon to the state that the volume had one window ago. */
+    void advance(VolumeState volume) {
+        long cutoffMs = context.leaseMs - volume.spec.getHistoryWindowMs();
+        if (volume.horizon == null || cutoffMs < volume.horizon.getLeaseMs()) {
+            return;
+        }
+        HistoryHorizon next = newestMark(
+                context.transaction,
+                Keys.leaseMark(volume.id, cutoffMs),
+                Keys.leaseMark(volume.id, volume.horizon.getLeaseMs()));
+        if (next.getVersion() > volume.horizon.getVersion()) {
+            deleteMarksBefore(volume, next.getTimeMs(), next.getLeaseMs());
+            volume.horizon = next;
+            volume.dirty = true;
+        }
+    }
+
+    /**
+     * Returns the version that a volume had at a group time.
+     *
+     * @throws Refusal COMPACTED if the time is outside the window
+     */
+    static long versionAt(KeyValueReader reader, Volume volume, long timeMs) {
+        String problem = "volume '" + volume.getSpec().getName() + "' does not keep its state of "
+                + Instant.ofEpochMilli(timeMs);
+        if (!volume.hasHistoryHorizon()) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_COMPACTED,
+                    problem + ": it has no history window; use a snapshot, and set a history window for the future");
+        }
+        long oldestMs = volume.getHistoryHorizon().getTimeMs();
+        if (timeMs < oldestMs) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_COMPACTED,
+                    problem + ": its history begins at " + Instant.ofEpochMilli(oldestMs)
+                            + "; use a later time or a snapshot");
+        }
+        return newestMark(reader, Keys.timeMark(volume.getId(), timeMs), Keys.timeMark(volume.getId(), oldestMs))
+                .getVersion();
+    }
+
+    private static HistoryHorizon newestMark(KeyValueReader reader, byte[] newest, byte[] ofHorizon) {
+        try (Cursor cursor = reader.range(Family.META, newest, Keys.after(ofHorizon))) {
+            Invariant.check(cursor.valid(), "the horizon of a history window has no mark");
+            return Invariant.parse("a mark of a history window", HistoryHorizon.parser(), cursor.value());
+        }
+    }
+
+    private void deleteMarksBefore(VolumeState volume, long timeMs, long leaseMs) {
+        deleteMarks(Keys.timeMark(volume.id, timeMs), Keys.timeMark(volume.id, volume.horizon.getTimeMs()));
+        deleteMarks(Keys.leaseMark(volume.id, leaseMs), Keys.leaseMark(volume.id, volume.horizon.getLeaseMs()));
+    }
+
+    /** The range ends at the horizon, because overlapping range tombstones slow RocksDB's reads down. */
+    private void deleteMarks(byte[] oldestKept, byte[] ofHorizon) {
+        if (!Arrays.equals(oldestKept, ofHorizon)) {
+            context.transaction.deleteRange(Family.META, Keys.after(oldestKept), Keys.after(ofHorizon));
+        }
+    }
+
+    private HistoryHorizon now() {
+        return HistoryHorizon.newBuilder()
+                .setVersion(context.version)
+                .setTimeMs(context.timeMs)
+                .setLeaseMs(context.leaseMs)
+                .build();
+    }
+}

@@ -1,0 +1,115 @@
+package io.moorage.node.store;
+
+import io.moorage.node.store.ChangeFeedWriter.Cause;
+import io.moorage.node.store.StateComparison.DifferingKey;
+import io.moorage.node.store.StateComparison.PageLimits;
+import io.moorage.node.store.command.KeyRules;
+import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.RestoreResult;
+import io.moorage.protocol.v1.RestoreState;
+import java.util.List;
+
+/**
+ * Makes a file, a directory or a volume equal to an earlier state. It writes and deletes the keys that differ as a client would, so
+ * versioning, object locks, quotas, the change feed and later snapshots need no special case. Restored entries share the extents of
+ * their originals.
+ *
+ * <p>Keys with a lease are skipped. They are locks and registrations of running programs: deleting one would admit a second holder,
+ * and bringing one back without its lease would block all others for ever.
+ */
+final class RestoreOperation {
+    /** Bounds the memory of one command. */
+    private static final long MAX_RECORD_BYTES = 8 << 20;
+
+    /** Bounds the time for which one command occupies the apply thread. */
+    private static final int COMPARED_PER_RESTORED_KEY = 10;
+
+    private final ApplyContext context;
+    private final CurrentEntries entries;
+    private final PinOperations pins;
+
+    RestoreOperation(ApplyContext context, CurrentEntries entries, PinOperations pins) {
+        this.context = context;
+        this.entries = entries;
+        this.pins = pins;
+    }
+
+    RestoreResult restore(VolumeState volume, RestoreState restore) {
+        StateComparison.Page page = compare(volume, restore);
+        List<DifferingKey> keys = page.keys().stream()
+                .filter(each -> !hasLease(each.from()) && !hasLease(each.to()))
+                .toList();
+        RestoreResult.Builder result = check(volume, keys).setNextStartAfter(page.next());
+        if (!keys.isEmpty() && !restore.getUndoSnapshot().isEmpty()) {
+            pins.snapshotBeforeCommand(volume, restore.getUndoSnapshot());
+            result.setUndoSnapshot(restore.getUndoSnapshot());
+        }
+        keys.forEach(each -> write(volume, each));
+        return result.build();
+    }
+
+    private StateComparison.Page compare(VolumeState volume, RestoreState restore) {
+        context.requireEarlierState(volume, restore.getVersion());
+        boolean isAtomic = restore.getLimit() == 0;
+        int limit = isAtomic ? StoreLimits.MAX_RESTORED_KEYS : restore.getLimit();
+        PageLimits limits = new PageLimits(limit, MAX_RECORD_BYTES, limit * COMPARED_PER_RESTORED_KEY);
+        StateComparison comparison = new StateComparison(
+                context.transaction,
+                volume.id,
+                volume.retained(context.leaseMs),
+                StateComparison.PRESENT,
+                restore.getVersion());
+        StateComparison.Page page = comparison.page(restore.getPath(), restore.getStartAfter(), limits);
+        if (isAtomic && !page.next().isEmpty()) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_TOO_LARGE,
+                    "too much has changed in " + KeyRules.show(volume.spec.getName() + ":" + restore.getPath())
+                            + " for an atomic restore, which compares at most " + limits.comparedKeys()
+                            + " keys and restores at most " + limit + " with "
+                            + (MAX_RECORD_BYTES >> 20)
+                            + " MiB of metadata; restore a smaller directory, or restore in steps");
+        }
+        return page;
+    }
+
+    /** Checks locks and quotas, and counts the changes. */
+    private RestoreResult.Builder check(VolumeState volume, List<DifferingKey> keys) {
+        long added = 0;
+        long removed = 0;
+        long growth = 0;
+        for (DifferingKey each : keys) {
+            entries.checkReplaceable(volume, each.key(), Keys.text(each.key()), each.from());
+            growth += entries.growth(
+                    volume,
+                    each.key(),
+                    each.from(),
+                    each.to() == null ? 0 : each.to().getSize());
+            added += each.from() == null ? 1 : 0;
+            removed += each.to() == null ? 1 : 0;
+        }
+        volume.checkQuota(added - removed, growth);
+        return RestoreResult.newBuilder().setAdded(added).setRemoved(removed).setChanged(keys.size() - added - removed);
+    }
+
+    private void write(VolumeState volume, DifferingKey each) {
+        if (each.to() == null) {
+            entries.replace(volume, each.key(), each.from(), null, Cause.DELETED);
+            return;
+        }
+        // With its former time, caches would miss the change, and lifecycle rules might delete the entry at once.
+        Entry restored = each.to().toBuilder()
+                .setVersion(context.version)
+                .setModifiedAtMs(context.timeMs)
+                .clearLock()
+                .build();
+        entries.references().addAll(volume, restored);
+        entries.replace(volume, each.key(), each.from(), restored, Cause.copiedFrom(each.key()));
+    }
+
+    private static boolean hasLease(Entry entry) {
+        return entry != null && entry.getLeaseId() != 0;
+    }
+}

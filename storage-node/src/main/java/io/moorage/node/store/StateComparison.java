@@ -1,0 +1,142 @@
+package io.moorage.node.store;
+
+import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueReader;
+import io.moorage.node.kv.KeyValueReader.Cursor;
+import io.moorage.node.store.command.KeyRules;
+import io.moorage.protocol.v1.Entry;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Finds the keys that differ between two retained states of a volume, in key order.
+ *
+ * <p>Only keys with a record in HISTORY can differ. If either state has an entry that is no longer current, HISTORY keeps that entry.
+ * Otherwise the older state lacks the key and the newer one has the current entry; HISTORY then has an <em>addition record</em>.
+ * So the comparison never reads keys that have not changed since the oldest retained state.
+ *
+ * <p>Pins from before store format 5 have no addition records. Comparing with one of them also reads all current entries.
+ */
+final class StateComparison {
+    /** Stands for the present state in the place of a version. */
+    static final long PRESENT = Long.MAX_VALUE;
+
+    /** The entries of a key in the two states, with their extents; null where the key does not exist. */
+    record DifferingKey(byte[] key, Entry from, Entry to) {
+        private long recordBytes() {
+            return key.length
+                    + (from == null ? 0 : from.getSerializedSize())
+                    + (to == null ? 0 : to.getSerializedSize());
+        }
+    }
+
+    /** Limits of one page: differing keys, the bytes of their records, and keys that are compared. */
+    record PageLimits(int keys, long recordBytes, int comparedKeys) {}
+
+    /** @param next {@code startAfter} of the next page; "" if this is the last one */
+    record Page(List<DifferingKey> keys, String next) {}
+
+    private final KeyValueReader reader;
+    private final long volume;
+    private final long from;
+    private final long to;
+    private final boolean hasAdditionRecords;
+
+    /** @throws Refusal COMPACTED if one of the versions is not retained */
+    StateComparison(KeyValueReader reader, long volume, RetainedStates retained, long from, long to) {
+        for (long version : new long[] {from, to}) {
+            if (version != PRESENT) {
+                retained.require(version);
+            }
+        }
+        this.reader = reader;
+        this.volume = volume;
+        this.from = from;
+        this.to = to;
+        long older = Math.min(from, to);
+        this.hasAdditionRecords = from == to || retained.tracksAdditionsOfAny(older, older + 1);
+    }
+
+    /**
+     * Compares the next keys. Hidden keys are left out.
+     *
+     * @param path a file, a directory that ends with "/", or "" for the whole volume
+     * @throws Refusal INVALID_ARGUMENT
+     */
+    Page page(String path, String startAfter, PageLimits limits) {
+        byte[] pathKey = KeyRules.prefix("path", path);
+        byte[] first = path.isEmpty() ? Keys.visibleFrom(volume) : Keys.entry(volume, pathKey);
+        byte[] end = path.isEmpty() || path.endsWith("/")
+                ? Keys.after(Keys.entry(volume, pathKey))
+                : Keys.afterKey(volume, pathKey);
+        byte[] resumed = Keys.afterKey(volume, KeyRules.prefix("start_after", startAfter));
+        byte[] begin = Arrays.compareUnsigned(resumed, first) > 0 ? resumed : first;
+        if (Arrays.compareUnsigned(begin, end) >= 0) {
+            return new Page(List.of(), "");
+        }
+        try (Cursor history = reader.range(Family.HISTORY, begin, end);
+                Cursor current = hasAdditionRecords ? null : reader.range(Family.HEAD, begin, end)) {
+            return page(history, current, limits);
+        }
+    }
+
+    private Page page(Cursor history, Cursor current, PageLimits limits) {
+        List<DifferingKey> found = new ArrayList<>();
+        long bytes = 0;
+        int compared = 0;
+        byte[] last = null;
+        for (byte[] key = nextKey(history, current); key != null; key = nextKey(history, current)) {
+            if (compared++ == limits.comparedKeys) {
+                return new Page(found, Keys.text(last));
+            }
+            byte[] value = reader.get(Family.HEAD, Keys.entry(volume, key));
+            Entry present = value == null ? null : ApplyContext.parseEntry(value);
+            DifferingKey pair =
+                    new DifferingKey(key, entryAt(from, key, present, history), entryAt(to, key, present, history));
+            if (!isSame(pair.from, pair.to)) {
+                if (found.size() == limits.keys || bytes > limits.recordBytes) {
+                    return new Page(found, Keys.text(last));
+                }
+                found.add(pair);
+                bytes += pair.recordBytes();
+            }
+            last = key;
+            history.seek(Keys.afterKey(volume, key));
+            if (current != null && present != null) {
+                current.next();
+            }
+        }
+        return new Page(found, "");
+    }
+
+    /** Returns the smaller of the cursors' keys, or null at the end of both. */
+    private static byte[] nextKey(Cursor history, Cursor current) {
+        byte[] record = history.valid() ? Keys.entryOfVersion(history.key()) : null;
+        if (current != null
+                && current.valid()
+                && (record == null || Arrays.compareUnsigned(current.key(), record) < 0)) {
+            record = current.key();
+        }
+        return record == null ? null : Keys.keyBytesOfEntry(record);
+    }
+
+    private Entry entryAt(long version, byte[] key, Entry present, Cursor history) {
+        if (version == PRESENT || present != null && CurrentEntries.currentSince(present) <= version) {
+            return present;
+        }
+        history.seek(Keys.version(volume, key, version));
+        return EntryCursor.formerEntry(history, Keys.addition(volume, key), version);
+    }
+
+    /** Ignores versions, times and locks, so that a restored entry equals its original. Joining extents keeps the version. */
+    private static boolean isSame(Entry one, Entry other) {
+        if (one == null || other == null) {
+            return one == other;
+        }
+        return (one.getVersion() == other.getVersion() || one.getExtentsList().equals(other.getExtentsList()))
+                && one.getContentType().equals(other.getContentType())
+                && one.getMetadataList().equals(other.getMetadataList())
+                && one.getAttributesList().equals(other.getAttributesList());
+    }
+}

@@ -1,0 +1,83 @@
+package io.moorage.node.store;
+
+import static io.moorage.node.store.SingleVolume.ID;
+
+import io.moorage.node.kv.KeyValueStore;
+import io.moorage.node.kv.RocksKeyValueStore;
+import io.moorage.node.kv.RocksResources;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.DifferencePage;
+import io.moorage.protocol.v1.DifferenceQuery;
+import io.moorage.protocol.v1.RestoreResult;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Measures the CPU time of a snapshot, a difference and a restore in one store on RocksDB. It is not part of the test suite: run it with
+ * {@code -Dtest=EarlierStatesBench}, and {@code -Dentries=N} for other than a million entries.
+ */
+class EarlierStatesBench {
+    private static final int ENTRIES = Integer.getInteger("entries", 1_000_000);
+
+    @Test
+    void measure(@TempDir Path directory) throws IOException {
+        try (RocksResources resources = new RocksResources(64 << 20, 64 << 20);
+                KeyValueStore records = RocksKeyValueStore.open(directory, resources)) {
+            SingleVolume volume = new SingleVolume(records, GroupStore.NEWEST_FORMAT);
+            volume.putAll(ENTRIES, EarlierStatesBench::key);
+            long snapshot = print("snapshot, version", () -> volume.snapshot("s"));
+            volume.putAll(ENTRIES / 100, i -> key(100 * i) + (i % 2 == 0 ? "" : "-added"));
+            records.flush();
+            try (StoreView view = volume.store.view()) {
+                for (int round = 0; round < 3; round++) {
+                    print("listing, keys", () -> list(view, snapshot));
+                    print("difference, keys", () -> compare(view, snapshot));
+                }
+            }
+            print("restore, keys", () -> {
+                RestoreResult result =
+                        volume.restore(snapshot, StoreLimits.MAX_RESTORED_KEYS).getRestore();
+                return result.getChanged() + result.getRemoved();
+            });
+        }
+    }
+
+    private static String key(int number) {
+        return "photos/" + (1_000_000_000 + number);
+    }
+
+    private static long list(StoreView view, long snapshot) {
+        long keys = 0;
+        String after = "";
+        do {
+            StoreView.EntryPage page = view.list(ID, "", "", after, 1000, snapshot, false);
+            keys += page.entries().size();
+            after = page.next();
+        } while (!after.isEmpty());
+        return keys;
+    }
+
+    private static long compare(StoreView view, long snapshot) {
+        long keys = 0;
+        DifferenceQuery.Builder query =
+                DifferenceQuery.newBuilder().setFromVersion(snapshot).setLimit(1000);
+        do {
+            DifferencePage page = view.history(ID).difference(query.build());
+            keys += page.getDifferencesCount();
+            query.setStartAfter(page.getNextStartAfter());
+        } while (!query.getStartAfter().isEmpty());
+        return keys;
+    }
+
+    private static long print(String name, LongSupplier step) {
+        long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+        long result = step.getAsLong();
+        long nanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before;
+        System.out.printf("%s %d: %.1f ms%n", name, result, nanos / 1e6);
+        return result;
+    }
+}
