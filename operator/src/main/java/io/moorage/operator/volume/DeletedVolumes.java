@@ -48,7 +48,8 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>A volume without a Volume is deleted at once if it is empty.
  *   <li>Otherwise the time is written to a label of the volume on the storage nodes. The data stays for ever if the last
- *       deletionPolicy was Retain, and else until spec.keepDeletedFor has passed since that time.
+ *       deletionPolicy was Retain, and else until spec.keepDeletedFor has passed since that time, or the volume's history window
+ *       if that is longer.
  *   <li>A new Volume of the same name adopts the volume, which removes the label.
  *   <li>A snapshot without a Snapshot is released by the storage nodes after spec.keepDeletedFor.
  * </ol>
@@ -199,7 +200,8 @@ public final class DeletedVolumes {
         private Optional<DeletedVolume> compareVolume(
                 GroupId group, io.moorage.protocol.v1.Volume volume, boolean hasSnapshots) {
             VolumeUsage usage = volume.getUsage();
-            boolean isEmpty = usage.getEntries() == 0 && usage.getKeptVersions() == 0 && !hasSnapshots;
+            boolean hasHistory = hasSnapshots || volume.hasHistoryHorizon() && usage.getHistoryEntries() > 0;
+            boolean isEmpty = usage.getEntries() == 0 && usage.getKeptVersions() == 0 && !hasHistory;
             Optional<Instant> since = StoredLabels.deletedSince(volume.getSpec());
             Optional<String> obstacle = obstacle(volume);
             if (isEmpty && obstacle.isEmpty()) {
@@ -212,7 +214,7 @@ public final class DeletedVolumes {
                 since = Optional.of(now);
             }
             if (StoredLabels.hasDeletePolicy(volume.getSpec())
-                    && !now.isBefore(since.get().plus(keep))) {
+                    && !now.isBefore(since.get().plus(keepFor(volume)))) {
                 if (obstacle.isPresent()) {
                     events.warning(
                             cluster,
@@ -225,6 +227,11 @@ public final class DeletedVolumes {
             return Optional.of(show(group, volume, since.get()));
         }
 
+        /** Returns how long the data of a deleted volume stays. */
+        private Duration keepFor(io.moorage.protocol.v1.Volume volume) {
+            return Duration.ofMillis(Math.max(keep.toMillis(), volume.getSpec().getHistoryWindowMs()));
+        }
+
         private DeletedVolume show(GroupId group, io.moorage.protocol.v1.Volume volume, Instant since) {
             return new DeletedVolume(
                     volume.getSpec().getName(),
@@ -233,7 +240,7 @@ public final class DeletedVolumes {
                     volume.getUsage().getLogicalBytes(),
                     since.toString(),
                     StoredLabels.hasDeletePolicy(volume.getSpec())
-                            ? since.plus(keep).toString()
+                            ? since.plus(keepFor(volume)).toString()
                             : null,
                     obstacle(volume).orElse(null));
         }
@@ -273,14 +280,14 @@ public final class DeletedVolumes {
             }
             VolumeUsage usage = volume.getUsage();
             boolean expires = StoredLabels.hasDeletePolicy(volume.getSpec());
-            if (!expires || !keep.isZero()) {
+            if (!expires || !keepFor(volume).isZero()) {
                 events.normal(
                         cluster,
                         expires ? "DataExpires" : "DataRetained",
                         "Volume " + name + " was deleted; its " + usage.getEntries() + " entries ("
                                 + ByteSize.formatQuantity(usage.getLogicalBytes()) + ") "
                                 + (expires
-                                        ? "will be deleted at " + now.plus(keep)
+                                        ? "will be deleted at " + now.plus(keepFor(volume))
                                         : "stay, because its deletionPolicy was Retain")
                                 + "; a new Volume of this name has them again");
             }

@@ -18,6 +18,7 @@ import io.moorage.operator.common.RetryDelays.NextRound;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.SnapshotNames;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Pin;
 import java.time.Duration;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
 final class SnapshotLifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotLifecycle.class);
     private static final Duration ROUTINE_AGE = Duration.ofSeconds(10);
-    private static final String PIN_PREFIX = "snapshot/";
+
     private static final int MAX_NAME_IN_PIN = 200;
 
     /** The volume whose state is pinned, by the ids that the storage nodes know. */
@@ -265,13 +266,13 @@ final class SnapshotLifecycle {
     /** Contains the uid, so that a former snapshot of the same name has another pin. */
     static String pinName(Snapshot snapshot) {
         String name = snapshot.getMetadata().getName();
-        return PIN_PREFIX + name.substring(0, Math.min(name.length(), MAX_NAME_IN_PIN)) + "/"
+        return SnapshotNames.RESOURCE_PREFIX + name.substring(0, Math.min(name.length(), MAX_NAME_IN_PIN)) + "/"
                 + snapshot.getMetadata().getUid();
     }
 
     /** UID of the Snapshot that a pin belongs to; empty if the pin is not of one. */
     static Optional<String> uidOf(Pin pin) {
-        return pin.getName().startsWith(PIN_PREFIX)
+        return SnapshotNames.isOfResource(pin.getName())
                 ? Optional.of(pin.getName().substring(pin.getName().lastIndexOf('/') + 1))
                 : Optional.empty();
     }

@@ -114,9 +114,7 @@ record VolumeAssessment(
         if (spec.tiering() != null) {
             fields.add("spec.tiering");
         }
-        if (spec.historyWindow() != null && spec.historyWindow().matches(".*[1-9].*")) {
-            fields.add("spec.historyWindow");
-        }
+
         return fields.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Explanation(

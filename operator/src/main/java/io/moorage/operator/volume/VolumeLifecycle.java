@@ -13,6 +13,7 @@ import io.moorage.operator.backup.VolumeRestores;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
+import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.GroupIds;
 import io.moorage.operator.common.RetryDelays.NextRound;
 import io.moorage.operator.common.StatusConditions;
@@ -338,7 +339,10 @@ final class VolumeLifecycle {
                 + spec.getVersioning()
                         .name()
                         .substring("VERSIONING_STATE_".length())
-                        .toLowerCase(Locale.ROOT);
+                        .toLowerCase(Locale.ROOT)
+                + (spec.getHistoryWindowMs() == 0
+                        ? ""
+                        : ", history window of " + spec.getHistoryWindowMs() / 1000 + " s");
     }
 
     private static io.moorage.protocol.v1.VolumeSpec desiredSpec(Volume volume, StorageCluster cluster) {
@@ -369,6 +373,8 @@ final class VolumeLifecycle {
                             case ENABLED -> VersioningState.VERSIONING_STATE_ENABLED;
                             case SUSPENDED -> VersioningState.VERSIONING_STATE_SUSPENDED;
                         });
+        String window = volume.getSpec().historyWindow();
+        spec.setHistoryWindowMs(window == null ? 0 : GoDuration.parse(window).toMillis());
         spec.setDedicated(volume.getSpec().isolation() == Isolation.DEDICATED);
         if (volume.getSpec().replicas() <= cluster.getSpec().nodes()) {
             spec.setReplicas(volume.getSpec().replicas());

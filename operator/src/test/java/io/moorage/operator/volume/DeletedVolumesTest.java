@@ -117,6 +117,27 @@ class DeletedVolumesTest {
     }
 
     @Test
+    void dataStaysForItsHistoryWindow() {
+        store("v", DeletionPolicy.DELETE, 3);
+        var stored = nodes.named(group, "v").orElseThrow();
+        Duration window = Duration.ofDays(7);
+        nodes.update(
+                group,
+                stored.getId(),
+                stored.getSpec().toBuilder()
+                        .setHistoryWindowMs(window.toMillis())
+                        .build(),
+                stored.getVersion());
+        compare();
+        now = begin.plus(window).minusSeconds(1);
+        compare();
+        assertThat(nodes.named(group, "v")).isPresent();
+        now = begin.plus(window);
+        compare();
+        assertThat(nodes.named(group, "v")).isEmpty();
+    }
+
+    @Test
     void dataIsDeletedAtOnceIfNothingIsKept() {
         keepDeletedFor("0s");
         store("v", DeletionPolicy.DELETE, 3);

@@ -165,12 +165,19 @@ class VolumeReconcilerTest {
     @Test
     void rejectsUnsupportedFieldsByName() {
         kubernetes.cluster("c", 3, group(group, 3));
-        create("v", spec -> spec.compression(Compression.ZSTD).historyWindow("24h"));
+        create("v", spec -> spec.compression(Compression.ZSTD).deduplication(true));
         awaitCondition("v", Moorage.READY, "False NotSupported");
-        assertThat(message("v", Moorage.READY)).contains("spec.compression", "spec.historyWindow");
+        assertThat(message("v", Moorage.READY)).contains("spec.compression", "spec.deduplication");
         assertThat(nodes.named(group, "v")).isEmpty();
-        edit("v", spec -> spec.compression(Compression.NONE).historyWindow("0s"));
+        edit("v", spec -> spec.compression(Compression.NONE).deduplication(false));
         awaitCondition("v", Moorage.READY, "True Available");
+    }
+
+    @Test
+    void tellsStorageNodesTheHistoryWindow() {
+        ready("v", spec -> spec.historyWindow("1h30m"));
+        assertThat(nodes.named(group, "v").orElseThrow().getSpec().getHistoryWindowMs())
+                .isEqualTo(5_400_000);
     }
 
     @Test
