@@ -30,6 +30,7 @@ nav:
       - tutorial/kubernetes.md
   - How to:
       - how-to/run-on-kubernetes.md
+      - how-to/go-back-in-time.md
       - how-to/back-up-and-restore.md
       - how-to/sign-in.md
       - how-to/handle-failures.md

@@ -37,7 +37,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/wait'}]
       responses: {'200': {description: The volume, content: {application/json: {schema: {$ref: '#/components/schemas/Volume'}}}}, default: {$ref: '#/components/responses/Problem'}}
     patch:
-      summary: Change quota, consistency, labels or change feed
+      summary: Change quota, consistency, labels, change feed or history window
       parameters: [{$ref: '#/components/parameters/wait'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/VolumeChange'}}}}
       responses: {'200': {description: The volume, content: {application/json: {schema: {$ref: '#/components/schemas/Volume'}}}}, '202': {$ref: '#/components/responses/Accepted'}, default: {$ref: '#/components/responses/Problem'}}
@@ -90,6 +90,59 @@ paths:
                   leftOverExtents: {type: integer, description: Extents that other groups have held for more than a day and nothing refers to}
                   faults: {type: array, items: {type: string}, description: Wrong reference counts and usage counters; at most 100}
         default: {$ref: '#/components/responses/Problem'}
+  /storage/snapshot:
+    post:
+      summary: Create a snapshot of the same name in every volume, one after the other
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/NewSnapshot'}}}}
+      responses:
+        '201': {description: 'name, and the snapshots in items'}
+        '207': {description: 'The same, but some volumes got no snapshot: failed has volume and detail of each'}
+        default: {$ref: '#/components/responses/Problem'}
+  /storage/volumes/{volume}/snapshots:
+    parameters: [{$ref: '#/components/parameters/volume'}]
+    get:
+      summary: List the snapshots of a volume, oldest first
+      responses: {'200': {description: Snapshots, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Snapshot'}}}}}}}, default: {$ref: '#/components/responses/Problem'}}
+    post:
+      summary: Create a snapshot
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/NewSnapshot'}}}}
+      responses: {'201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Snapshot'}}}}, default: {$ref: '#/components/responses/Problem'}}
+  /storage/volumes/{volume}/snapshots/{name}:
+    parameters: [{$ref: '#/components/parameters/volume'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      summary: Show a snapshot, and measure the space that deleting it would free
+      responses: {'200': {description: The snapshot, content: {application/json: {schema: {$ref: '#/components/schemas/Snapshot'}}}}, default: {$ref: '#/components/responses/Problem'}}
+    delete:
+      summary: Delete a snapshot that belongs to no Snapshot resource
+      responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}
+  /storage/volumes/{volume}/difference:
+    parameters: [{$ref: '#/components/parameters/volume'}]
+    get:
+      summary: List the keys that differ between two states, in byte order
+      parameters:
+        - {name: from, in: query, required: true, description: Name of a snapshot or a time, schema: {type: string}}
+        - {name: to, in: query, description: 'Name of a snapshot or a time; default: the present', schema: {type: string}}
+        - {name: path, in: query, description: 'A file, or a directory with "/" at its end; default: the whole volume', schema: {type: string}}
+        - {name: startAfter, in: query, description: The next of the previous page, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
+      responses:
+        '200':
+          description: A page, which may be short or empty although more follow
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  items: {type: array, items: {$ref: '#/components/schemas/Difference'}}
+                  truncated: {type: boolean}
+                  next: {type: string}
+        default: {$ref: '#/components/responses/Problem'}
+  /storage/volumes/{volume}/restore:
+    parameters: [{$ref: '#/components/parameters/volume'}]
+    post:
+      summary: Make a volume, directory or file equal to an earlier state; the present state becomes a snapshot
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Restore'}}}}
+      responses: {'200': {description: 'Numbers of keys (added, changed, removed), and undoSnapshot, which is null if nothing changed'}, default: {$ref: '#/components/responses/Problem'}}
   /storage/volumes/{volume}/files:
     parameters: [{$ref: '#/components/parameters/volume'}]
     get: {summary: List the top directory of a volume, responses: {'200': {$ref: '#/components/responses/Listing'}, default: {$ref: '#/components/responses/Problem'}}}
@@ -103,7 +156,9 @@ paths:
         - {name: If-Match, in: header, schema: {type: string}}
         - {name: If-None-Match, in: header, schema: {type: string}}
         - {name: Want-Repr-Digest, in: header, schema: {type: string}}
-        - {name: asOf, in: query, description: Read the state at this version; a pin must retain it, schema: {type: string}}
+        - {$ref: '#/components/parameters/snapshot'}
+        - {$ref: '#/components/parameters/at'}
+        - {$ref: '#/components/parameters/asOf'}
         - {name: prefix, in: query, schema: {type: string}}
         - {name: delimiter, in: query, schema: {type: string, default: /}}
         - {name: recursive, in: query, schema: {type: boolean}}
@@ -114,7 +169,7 @@ paths:
         '206': {description: The requested range}
         '304': {description: Not modified}
         default: {$ref: '#/components/responses/Problem'}
-    head: {summary: Get the headers of a file, responses: {'200': {description: Headers}, default: {$ref: '#/components/responses/Problem'}}}
+    head: {summary: Get the headers of a file, parameters: [{$ref: '#/components/parameters/snapshot'}, {$ref: '#/components/parameters/at'}, {$ref: '#/components/parameters/asOf'}], responses: {'200': {description: Headers}, default: {$ref: '#/components/responses/Problem'}}}
     put:
       summary: Write a file atomically, or create a directory (path ends with "/")
       parameters:
@@ -133,6 +188,9 @@ paths:
         - {name: op, in: query, required: true, schema: {enum: [append, move, copy]}}
         - {name: to, in: query, schema: {type: string}}
         - {name: overwrite, in: query, schema: {type: boolean}}
+        - {$ref: '#/components/parameters/snapshot'}
+        - {$ref: '#/components/parameters/at'}
+        - {$ref: '#/components/parameters/asOf'}
         - {name: X-Append-Offset, in: header, schema: {type: integer}}
       responses: {'200': {description: 'The entry, or the number of moved or copied entries'}, default: {$ref: '#/components/responses/Problem'}}
     delete:
@@ -166,6 +224,9 @@ paths:
     get:
       summary: List keys with their values in byte order, as of one moment
       parameters:
+        - {$ref: '#/components/parameters/snapshot'}
+        - {$ref: '#/components/parameters/at'}
+        - {$ref: '#/components/parameters/asOf'}
         - {name: prefix, in: query, schema: {type: string}}
         - {name: startAfter, in: query, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
@@ -180,6 +241,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/volume'}, {$ref: '#/components/parameters/path'}]
     get:
       summary: 'Read a value as bytes, or with its version as JSON (Accept: application/json)'
+      parameters: [{$ref: '#/components/parameters/snapshot'}, {$ref: '#/components/parameters/at'}, {$ref: '#/components/parameters/asOf'}]
       responses: {'200': {description: The value; X-Moorage-Version and ETag name its version, content: {application/octet-stream: {}, application/json: {schema: {$ref: '#/components/schemas/KeyValue'}}}}, default: {$ref: '#/components/responses/Problem'}}
     put:
       summary: Write a value of at most 1 MiB
@@ -430,6 +492,9 @@ components:
     path: {name: path, in: path, required: true, description: 'Percent-encoded key, 1 to 1024 bytes of UTF-8; "/" is not encoded', schema: {type: string}}
     wait: {name: wait, in: query, description: 'How long to wait for the effect: 0s to 60s', schema: {type: string, pattern: '^[0-9]{1,6}(ms|s|m)$', default: 10s}}
     idempotencyKey: {name: Idempotency-Key, in: header, description: 'A repeated request with the same key and body takes effect once', schema: {type: string, pattern: '^[!-~]{1,255}$'}}
+    snapshot: {name: snapshot, in: query, description: Read or copy from this snapshot, schema: {type: string}}
+    at: {name: at, in: query, description: 'Read or copy from this moment of the history window: 2026-12-17T10:00Z, -15m', schema: {type: string}}
+    asOf: {name: asOf, in: query, description: Read or copy from the state of this version; a snapshot or the history window must retain it, schema: {type: string}}
     index: {name: index, in: path, required: true, schema: {type: integer}}
     name: {name: name, in: path, required: true, schema: {type: string, pattern: '^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$'}}
     node: {name: node, in: path, required: true, schema: {type: string}}
@@ -519,10 +584,45 @@ components:
       type: object
       additionalProperties: false
       properties:
+        historyWindowSeconds: {type: integer, minimum: 0, maximum: 31536000, description: 'How long every earlier state stays readable. PUT without it keeps the window'}
         changes: {$ref: '#/components/schemas/ChangeRetention'}
         quota: {$ref: '#/components/schemas/Quota'}
         consistency: {enum: [strong, quorum, eventual]}
         labels: {type: object, additionalProperties: {type: string}}
+    NewSnapshot:
+      type: object
+      additionalProperties: false
+      properties:
+        name: {type: string, pattern: '^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$', description: 'Default: the time in UTC'}
+    Snapshot:
+      type: object
+      properties:
+        name: {type: string}
+        volume: {type: string}
+        version: {type: string}
+        createdAt: {type: string, format: date-time}
+        entries: {type: integer}
+        bytes: {type: integer}
+        hasResource: {type: boolean, description: Whether it belongs to a Snapshot resource}
+        exclusiveBytes: {type: integer, description: Only when one snapshot is shown. Space on each replica that deleting it would free}
+        exclusiveBytesComplete: {type: boolean, description: 'If false, the history was too long to read, and exclusiveBytes is a lower bound'}
+    Difference:
+      type: object
+      properties:
+        key: {type: string}
+        change: {enum: [added, changed, removed]}
+        from: {type: object, properties: {size: {type: integer}, version: {type: string}}}
+        to: {type: object, properties: {size: {type: integer}, version: {type: string}}}
+        contentId: {type: string, description: A removed and an added file with the same id are a rename}
+    Restore:
+      type: object
+      required: [from]
+      additionalProperties: false
+      properties:
+        from: {type: string, description: Name of a snapshot or a time}
+        path: {type: string, description: 'A file, or a directory with "/" at its end; default: the whole volume'}
+        undoSnapshot: {type: string, description: 'Name for the snapshot of the present state; default: before-restore-TIME'}
+        inSteps: {type: boolean, default: false, description: 'Restore 1000 keys at a time: not atomic, but without a size limit'}
     NewNodes:
       type: object
       additionalProperties: false
@@ -554,6 +654,8 @@ components:
         labels: {type: object, additionalProperties: {type: string}}
         createdAt: {type: string, format: date-time}
         version: {type: string}
+        historyWindowSeconds: {type: integer}
+        historySince: {type: [string, 'null'], format: date-time, description: The oldest moment that can be read}
         usage: {type: object}
         status: {type: object, properties: {phase: {enum: [Ready, Degraded, Unavailable, Pending, Deleting, Deleted]}, reason: {type: string}, replicas: {type: array, items: {type: object}}}}
     Entry:

@@ -27,6 +27,8 @@ import io.moorage.api.feed.CursorsApi;
 import io.moorage.api.feed.WebhooksApi;
 import io.moorage.api.files.FileReads;
 import io.moorage.api.files.FileWrites;
+import io.moorage.api.history.HistoryApi;
+import io.moorage.api.history.SnapshotsApi;
 import io.moorage.api.http.RestFrontEnd.Route;
 import io.moorage.api.kv.ChangesApi;
 import io.moorage.api.kv.KeysApi;
@@ -57,6 +59,7 @@ final class RestRoutes {
         List<Route> routes = new ArrayList<>();
         routes.addAll(administration(server, access.plane(), new UsersApi(users, policies)));
         routes.addAll(files(volumes));
+        routes.addAll(history(volumes));
         routes.addAll(keys(volumes, watchers));
         routes.addAll(raft(new RaftApi(volumes, watchers, config.keys().defaultVolume())));
         routes.addAll(feeds(volumes, watchers, config.webhooks().allow()));
@@ -120,6 +123,19 @@ final class RestRoutes {
                 delete("/storage/volumes/{volume}/files/*", WRITES_ENTRIES, writes::delete),
                 get("/storage/volumes/{volume}/unreadable", READS_ENTRIES, reads::unreadable),
                 post("/storage/volumes/{volume}/check", MANAGES_VOLUMES, reads::check));
+    }
+
+    private static List<Route> history(AuthorizedVolumes volumes) {
+        SnapshotsApi snapshots = new SnapshotsApi(volumes);
+        HistoryApi history = new HistoryApi(volumes);
+        return List.of(
+                post("/storage/snapshot", OPERATOR, snapshots::createOfAll),
+                get("/storage/volumes/{volume}/snapshots", READS_ENTRIES, snapshots::list),
+                post("/storage/volumes/{volume}/snapshots", MANAGES_VOLUMES, snapshots::create),
+                get("/storage/volumes/{volume}/snapshots/{name}", READS_ENTRIES, snapshots::show),
+                delete("/storage/volumes/{volume}/snapshots/{name}", MANAGES_VOLUMES, snapshots::delete),
+                get("/storage/volumes/{volume}/difference", READS_ENTRIES, history::difference),
+                post("/storage/volumes/{volume}/restore", MANAGES_VOLUMES, history::restore));
     }
 
     private static List<Route> keys(AuthorizedVolumes volumes, Watchers watchers) {

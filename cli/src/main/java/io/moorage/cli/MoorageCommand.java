@@ -5,6 +5,7 @@ import io.moorage.cli.commands.BackupCommands;
 import io.moorage.cli.commands.BrowseCommands;
 import io.moorage.cli.commands.ChangeCommands;
 import io.moorage.cli.commands.ConfigCommand;
+import io.moorage.cli.commands.DiffCommand;
 import io.moorage.cli.commands.DownCommand;
 import io.moorage.cli.commands.FsckCommand;
 import io.moorage.cli.commands.GetCommand;
@@ -15,6 +16,7 @@ import io.moorage.cli.commands.NodeCommands;
 import io.moorage.cli.commands.PutCommand;
 import io.moorage.cli.commands.RecoverCommand;
 import io.moorage.cli.commands.RestoreCommand;
+import io.moorage.cli.commands.SnapshotCommands;
 import io.moorage.cli.commands.StatusCommand;
 import io.moorage.cli.commands.UpCommand;
 import io.moorage.cli.commands.UserCommands;
@@ -50,7 +52,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
         description = {
             "Stores files in Moorage, and runs a Moorage cluster on this machine.",
             "",
-            "Files are named VOLUME:PATH, as in photos:2026/a.jpg. To start:",
+            "Files are named VOLUME:PATH, as in photos:2026/a.jpg. Earlier states are VOLUME@SNAPSHOT:PATH and"
+                    + " VOLUME@TIME:PATH, as in photos@-15m:2026/a.jpg. To start:",
             "  moorage up",
             "  moorage volume create photos",
             "  moorage put -r Pictures photos:"
@@ -67,6 +70,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
             LogsCommand.class,
             NodeCommands.class,
             VolumeCommands.class,
+            SnapshotCommands.class,
             BackupCommands.class,
             RestoreCommand.class,
             UserCommands.class,
@@ -81,6 +85,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
             ChangeCommands.Cp.class,
             BrowseCommands.Stat.class,
             BrowseCommands.Du.class,
+            DiffCommand.class,
             KvCommands.class,
             MembersCommand.class,
             FsckCommand.class,

@@ -11,6 +11,7 @@ import io.moorage.crds.Moorage;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.crds.VolumeStatusBuilder;
+import io.moorage.operator.common.GoDuration;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreateVolume;
@@ -100,6 +101,9 @@ final class FakeOperator implements AutoCloseable {
                 .setName(volume.getMetadata().getName())
                 .setConsistency(consistency)
                 .setVersioning(versioning)
+                .setHistoryWindowMs(GoDuration.parse(
+                                Objects.requireNonNullElse(volume.getSpec().historyWindow(), "0s"))
+                        .toMillis())
                 .setQuotaBytes(
                         volume.getSpec().size() == null
                                 ? 0

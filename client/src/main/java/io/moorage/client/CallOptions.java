@@ -11,7 +11,7 @@ import java.util.UUID;
  * @param consistency UNSPECIFIED = the default of the volume
  * @param deadline for the whole call with all retries; for bodies the longest time without progress
  * @param minVersion reads include at least this version; 0 = the latest one that this client has seen
- * @param asOfVersion reads show the state as of this version; 0 = the present one
+ * @param asOfVersion reads, and the sources of copies, use the state as of this version; 0 = the present one
  * @param idempotencyKey identifies a command that other clients may send again; the group applies it once. Only for
  *     calls that send a single command
  */

@@ -16,6 +16,7 @@ import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Compose;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.Copy;
+import io.moorage.protocol.v1.CopyAsOf;
 import io.moorage.protocol.v1.Delete;
 import io.moorage.protocol.v1.DeleteTree;
 import io.moorage.protocol.v1.DeleteVersion;
@@ -69,6 +70,11 @@ record GroupVolumeStore(
     @Override
     public VersionedStore versions() {
         return this;
+    }
+
+    @Override
+    public VolumeHistory history() {
+        return new VolumeHistory(this, calls);
     }
 
     @Override
@@ -158,7 +164,9 @@ record GroupVolumeStore(
                 PinManager.Pinned pinned = pins.pin(volume, key, version, showsHidden, call);
                 entry = pinned.pin().getEntry();
                 release = pinned.release();
-                asOf = call.withAsOfVersion(pinned.pin().getPin().getVersion());
+                if (version.equals(VersionedStore.newest())) {
+                    asOf = call.withAsOfVersion(pinned.pin().getPin().getVersion());
+                }
             } catch (MoorageException e) {
                 if (e.code() == ErrorCode.ERROR_CODE_NOT_FOUND) {
                     return Optional.empty();
@@ -180,11 +188,10 @@ record GroupVolumeStore(
      * Reads an open entry again, to learn where its extents are now.
      *
      * @param version as it was opened
-     * @param call as of the version of the entry's pin, if it has one: it may have been replaced since
+     * @param call as of a retained state in which the entry is current, if there is one: it may have been replaced since
      */
     private Optional<Entry> locate(String key, Entry opened, VersionSelector version, CallOptions call) {
-        boolean isNewest = version.equals(VersionedStore.newest());
-        StatResponse response = isNewest && call.asOfVersion() != 0
+        StatResponse response = call.asOfVersion() != 0
                 ? read(key, version, false, call)
                 : read(
                         key,
@@ -192,7 +199,7 @@ record GroupVolumeStore(
                                 .setVersion(opened.getVersion())
                                 .build(),
                         false,
-                        call.withAsOfVersion(0));
+                        call);
         return Optional.of(response.getEntry()).filter(entry -> entry.getVersion() == opened.getVersion());
     }
 
@@ -239,7 +246,7 @@ record GroupVolumeStore(
         if (metadata != null) {
             copy.setReplaceMetadata(true).setContentType(contentType).addAllMetadata(sorted(metadata));
         }
-        return submit(Command.newBuilder().setCopy(copy), call).getTree();
+        return copy(copy, call);
     }
 
     @Override
@@ -385,7 +392,15 @@ record GroupVolumeStore(
         if (!options.lock().equals(ObjectLock.getDefaultInstance())) {
             copy.setLock(options.lock());
         }
-        return submit(Command.newBuilder().setCopy(copy), call).getTree().getEntry();
+        return copy(copy, call).getEntry();
+    }
+
+    private TreeChange copy(Copy.Builder copy, CallOptions call) {
+        Command.Builder command = call.asOfVersion() == 0
+                ? Command.newBuilder().setCopy(copy)
+                : Command.newBuilder()
+                        .setCopyAsOf(CopyAsOf.newBuilder().setCopy(copy).setVersion(call.asOfVersion()));
+        return submit(command, call).getTree();
     }
 
     private EntryChange change(Command.Builder command, CallOptions call) {

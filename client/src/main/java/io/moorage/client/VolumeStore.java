@@ -33,6 +33,9 @@ public interface VolumeStore {
     /** The versions, parts, attributes and locks of this volume's entries. */
     VersionedStore versions();
 
+    /** The snapshots and other earlier states of this volume. */
+    VolumeHistory history();
+
     /**
      * Returns a view of the volume in which keys may begin with U+0001. API front ends keep their own records under
      * such keys. All other users neither see nor change them: lists, and operations on trees, include them only if the

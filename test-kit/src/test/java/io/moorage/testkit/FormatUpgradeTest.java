@@ -34,6 +34,7 @@ class FormatUpgradeTest {
             cluster.restart(0, Map.of());
             cluster.check();
             assertThat(formats(cluster)).containsExactly(GroupStore.NEWEST_FORMAT);
+            cluster.restoreSnapshot();
         }
     }
 

@@ -8,6 +8,7 @@ import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.VersionListing;
+import io.moorage.client.VolumeHistory;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.Members;
@@ -292,5 +293,15 @@ final class FormerRelease implements AutoCloseable {
             pack(directory, Path.of(args[0], count + "-nodes.zip"));
         }
         System.exit(0);
+    }
+
+    /** Restores the snapshot of the former release, which did not record the keys that were added after it. */
+    void restoreSnapshot() throws IOException {
+        VolumeStore files = client.store(TestControlPlane.reference(
+                TestControlPlane.findVolume(client, "v").orElseThrow()));
+        long snapshot = files.history().requireSnapshot("s", CALL).pin().getVersion();
+        files.history().restore(new VolumeHistory.RestoreOptions(snapshot, "", "undo", false), CALL);
+        assertThat(TestFiles.get(files, "old/f", CALL)).isEqualTo(content("old/f", 70_001));
+        assertThat(files.stat("counter", CALL)).isEmpty();
     }
 }

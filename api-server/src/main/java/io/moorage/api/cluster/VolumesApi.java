@@ -35,6 +35,7 @@ public final class VolumesApi {
     private static final long MAX_CHANGES = 100_000_000;
 
     private static final long MIN_CHANGE_BYTES = 1024;
+    private static final Duration MAX_HISTORY_WINDOW = Duration.ofDays(365);
 
     record QuotaBody(Long bytes, Long entries) {}
 
@@ -48,8 +49,13 @@ public final class VolumesApi {
      */
     record ChangesBody(Long maxCount, Long maxValueBytes) {}
 
-    record UpdateBody(QuotaBody quota, String consistency, Map<String, String> labels, ChangesBody changes) {
-        /** Sets the missing fields to what a new volume has. */
+    record UpdateBody(
+            QuotaBody quota,
+            String consistency,
+            Map<String, String> labels,
+            ChangesBody changes,
+            Long historyWindowSeconds) {
+        /** Sets the missing fields to what a new volume has. Keeps the history window, because closing it discards data. */
         UpdateBody withDefaults() {
             return new UpdateBody(
                     new QuotaBody(
@@ -57,7 +63,8 @@ public final class VolumesApi {
                             quota == null || quota.entries() == null ? Long.valueOf(0) : quota.entries()),
                     consistency == null ? name(Consistency.CONSISTENCY_QUORUM) : consistency,
                     labels == null ? Map.of() : labels,
-                    changes == null ? new ChangesBody(null, null) : changes);
+                    changes == null ? new ChangesBody(null, null) : changes,
+                    historyWindowSeconds);
         }
     }
 
@@ -132,7 +139,8 @@ public final class VolumesApi {
                         quota(body.quota(), false),
                         consistency(body.consistency()),
                         Optional.ofNullable(body.labels()),
-                        Optional.ofNullable(body.changes()).map(VolumesApi::retention)),
+                        Optional.ofNullable(body.changes()).map(VolumesApi::retention),
+                        Optional.ofNullable(body.historyWindowSeconds()).map(VolumesApi::historyWindow)),
                 waitTime(exchange));
         if (change.complete()) {
             exchange.json(200, json(change.volume()));
@@ -193,6 +201,14 @@ public final class VolumesApi {
                 .build();
     }
 
+    private static Duration historyWindow(long seconds) {
+        if (seconds < 0 || seconds > MAX_HISTORY_WINDOW.toSeconds()) {
+            throw Problem.invalid("historyWindowSeconds is " + seconds + "; it must be 0 (no window) to "
+                    + MAX_HISTORY_WINDOW.toSeconds() + " (365 days)");
+        }
+        return Duration.ofSeconds(seconds);
+    }
+
     private static Optional<Consistency> consistency(String value) {
         return Optional.ofNullable(value).map(v -> HttpExchange.consistency("consistency", v));
     }
@@ -218,6 +234,13 @@ public final class VolumesApi {
                 ordered(
                         "maxCount", changes.getOff() ? 0 : changes.getMaxCount() == 0 ? 100_000 : changes.getMaxCount(),
                         "maxValueBytes", changes.getMaxValueBytes() == 0 ? 64 << 20 : changes.getMaxValueBytes()));
+        json.put("historyWindowSeconds", volume.getSpec().getHistoryWindowMs() / 1000);
+        json.put(
+                "historySince",
+                volume.hasHistoryHorizon()
+                        ? Instant.ofEpochMilli(volume.getHistoryHorizon().getTimeMs())
+                                .toString()
+                        : null);
         Map<String, String> labels = new LinkedHashMap<>();
         for (MetadataItem label : volume.getSpec().getLabelsList()) {
             labels.put(label.getName(), label.getValue());

@@ -1,6 +1,8 @@
 package io.moorage.api.files;
 
 import io.javalin.http.Context;
+import io.moorage.api.history.StateSelector;
+import io.moorage.api.history.StateSelector.SelectedKey;
 import io.moorage.api.http.ByteRange;
 import io.moorage.api.http.EntryPath;
 import io.moorage.api.http.HttpDates;
@@ -45,8 +47,9 @@ public final class FileReads {
             list(exchange, path);
             return;
         }
+        SelectedKey file = new StateSelector(volumes, exchange, path.volume()).select(path.key());
         try (EntryReader reader = volumes.store(exchange, path.volume())
-                .open(path.key(), exchange.callOptions())
+                .open(file.key(), file.call())
                 .orElseThrow(path::notFound)) {
             send(exchange.context(), reader);
         }
@@ -54,8 +57,9 @@ public final class FileReads {
 
     public void head(HttpExchange exchange) {
         EntryPath path = EntryPath.ofFile(exchange);
+        SelectedKey file = new StateSelector(volumes, exchange, path.volume()).select(path.key());
         Entry entry = volumes.store(exchange, path.volume())
-                .stat(path.key(), exchange.callOptions())
+                .stat(file.key(), file.call())
                 .orElseThrow(path::notFound);
         Context context = exchange.context();
         setHeaders(context, entry);
@@ -165,13 +169,8 @@ public final class FileReads {
         String delimiter = exchange.flag("recursive")
                 ? ""
                 : Optional.ofNullable(context.queryParam("delimiter")).orElse("/");
-        ListResponse page = volumes.store(exchange, path.volume())
-                .list(
-                        prefix,
-                        delimiter,
-                        exchange.query("startAfter"),
-                        exchange.queryNumber("limit", 1000, 1, 1000),
-                        exchange.callOptions());
+        ListResponse page = new StateSelector(volumes, exchange, path.volume())
+                .list(prefix, delimiter, exchange.query("startAfter"), exchange.queryNumber("limit", 1000, 1, 1000));
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("prefix", prefix);
         json.put("delimiter", delimiter);

@@ -1,11 +1,13 @@
 package io.moorage.api.files;
 
 import io.javalin.http.Context;
+import io.moorage.api.history.SnapshotPath;
+import io.moorage.api.history.StateSelector;
+import io.moorage.api.history.StateSelector.SelectedKey;
 import io.moorage.api.http.EntryPath;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.Problem;
 import io.moorage.api.security.AuthorizedVolumes;
-import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
@@ -105,8 +107,7 @@ public final class FileWrites {
         }
     }
 
-    private static void moveOrCopy(HttpExchange exchange, EntryPath path, VolumeStore store, boolean move)
-            throws IOException {
+    private void moveOrCopy(HttpExchange exchange, EntryPath path, VolumeStore store, boolean move) throws IOException {
         String to = exchange.query("to");
         if (to.isEmpty()) {
             throw Problem.invalid(
@@ -117,10 +118,14 @@ public final class FileWrites {
         Precondition target = exchange.flag("overwrite")
                 ? Precondition.getDefaultInstance()
                 : Precondition.newBuilder().setMustNotExist(true).build();
-        CallOptions call = exchange.callOptions();
-        TreeChange change = move
-                ? store.rename(path.key(), to, source, target, call)
-                : store.copy(path.key(), to, source, target, "", null, call);
+        TreeChange change;
+        if (move) {
+            checkNotInSnapshot(exchange, path);
+            change = store.rename(path.key(), to, source, target, exchange.callOptions());
+        } else {
+            SelectedKey from = new StateSelector(volumes, exchange, path.volume()).select(path.key());
+            change = store.copy(from.key(), to, source, target, "", null, from.call());
+        }
         exchange.json(200, Map.of("entries", change.getEntries()));
     }
 
@@ -128,6 +133,7 @@ public final class FileWrites {
         EntryPath path = EntryPath.ofFile(exchange);
         VolumeStore store = volumes.store(exchange, path.volume());
         Precondition condition = EntityConditions.ofWrite(exchange.context());
+        checkNotInSnapshot(exchange, path);
         boolean directory = path.key().isEmpty() || path.key().endsWith("/");
         if (directory && exchange.flag("recursive")) {
             deleteTree(exchange, path, store);
@@ -140,6 +146,14 @@ public final class FileWrites {
                 throw path.notFound();
             }
             exchange.context().status(204);
+        }
+    }
+
+    private void checkNotInSnapshot(HttpExchange exchange, EntryPath path) {
+        if (new StateSelector(volumes, exchange, path.volume())
+                .snapshotPath(path.key())
+                .isPresent()) {
+            throw Problem.invalid("the path " + SnapshotPath.readOnlyMessage(path.key()));
         }
     }
 
@@ -190,6 +204,9 @@ public final class FileWrites {
      * @param field names the faulty part of the request in the error
      */
     private static void checkName(String field, String key) {
+        if (SnapshotPath.isReserved(key)) {
+            throw Problem.invalid(field + " " + SnapshotPath.readOnlyMessage(key));
+        }
         int length = key.getBytes(StandardCharsets.UTF_8).length;
         if (length > MAX_NAME_BYTES) {
             throw Problem.invalid(field + " has " + length + " bytes; at most " + MAX_NAME_BYTES + " are allowed");

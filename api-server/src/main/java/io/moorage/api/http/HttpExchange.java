@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -35,6 +36,7 @@ public final class HttpExchange {
             Set.of("application/x-www-form-urlencoded", "multipart/form-data", "text/plain");
     private static final Pattern WAIT = Pattern.compile("(\\d{1,6})(ms|s|m)");
     private static final Duration MAX_WAIT = Duration.ofSeconds(60);
+    private static final List<String> STATE_PARAMETERS = List.of("snapshot", "at", "asOf");
     private static final int MAX_JSON_BYTES = 64 * 1024;
     private static final String IDEMPOTENCY_KEY = "Idempotency-Key";
     private static final Pattern VALID_KEY = Pattern.compile("[!-~]{1,255}");
@@ -143,17 +145,42 @@ public final class HttpExchange {
         return new Problem(413, "too-large", "the body has " + actual + " bytes; at most " + max + " are allowed here");
     }
 
-    /** How to call the cluster, by the headers X-Consistency and X-Deadline-Ms and the query parameter asOf (a version). */
+    /**
+     * How to call the cluster for an operation on the present state.
+     *
+     * @throws Problem 400 if the request names an earlier state: a DELETE that is meant for a snapshot must not delete the present file
+     */
     public CallOptions callOptions() {
+        stateParameter().ifPresent(name -> {
+            throw Problem.invalid(
+                    name + " '" + query(name) + "' names an earlier state, which can only be read and copied from;"
+                            + " leave it out to work on the present state");
+        });
+        return headerOptions();
+    }
+
+    /** Returns the name of the query parameter that selects an earlier state. @throws Problem 400 if there are several */
+    public Optional<String> stateParameter() {
+        if (context.req().getQueryString() == null) {
+            return Optional.empty();
+        }
+        List<String> given = STATE_PARAMETERS.stream()
+                .filter(name -> context.queryParam(name) != null)
+                .toList();
+        if (given.size() > 1) {
+            throw Problem.invalid(String.join(" and ", given) + " exclude each other; give one of them");
+        }
+        return given.stream().findFirst();
+    }
+
+    /** How to call the cluster, by the headers X-Consistency and X-Deadline-Ms. */
+    public CallOptions headerOptions() {
         CallOptions options = CallOptions.DEFAULT;
         String deadline = context.header("X-Deadline-Ms");
         if (deadline != null) {
             options = options.withDeadline(Duration.ofMillis(number("X-Deadline-Ms", deadline, 1, 60_000)));
         }
-        String asOf = context.queryParam("asOf");
-        if (asOf != null) {
-            options = options.withAsOfVersion(number("asOf", asOf, 1, Long.MAX_VALUE));
-        }
+
         String consistency = context.header("X-Consistency");
         return consistency == null ? options : options.withConsistency(consistency("X-Consistency", consistency));
     }

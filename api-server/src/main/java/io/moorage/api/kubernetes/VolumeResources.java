@@ -30,6 +30,7 @@ import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -123,6 +124,11 @@ final class VolumeResources {
         update.changes()
                 .filter(changes -> !changes.equals(retention(spec.changes())))
                 .ifPresent(changes -> patch.set("/spec/changes", feed(changes)));
+        update.historyWindow()
+                // PT1H30M of ISO 8601 is 1h30m in a resource.
+                .map(window -> window.toString().substring("PT".length()).toLowerCase(Locale.ROOT))
+                .filter(window -> !window.equals(spec.historyWindow()))
+                .ifPresent(window -> patch.set("/spec/historyWindow", window));
         update.labels()
                 .map(labels -> withToolLabels(volume, labels))
                 .filter(labels -> !labels.equals(labels(volume)))
@@ -351,6 +357,7 @@ final class VolumeResources {
                         spec.addLabels(MetadataItem.newBuilder().setName(name).setValue(value)));
         io.moorage.protocol.v1.Volume known =
                 home.map(ref -> live.volumes(ref.group()).get(ref.id())).orElseGet(() -> fromStatus(resource));
+        spec.setHistoryWindowMs(known.getSpec().getHistoryWindowMs());
         return known.toBuilder().setSpec(spec).build();
     }
 

@@ -4,10 +4,12 @@ import com.google.protobuf.ByteString;
 import io.javalin.http.Context;
 import io.moorage.api.files.EncryptedEntries;
 import io.moorage.api.files.EntityConditions;
+import io.moorage.api.history.StateSelector;
 import io.moorage.api.http.EntryPath;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.Problem;
 import io.moorage.api.security.AuthorizedVolumes;
+import io.moorage.client.CallOptions;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.Kv.Cas;
 import io.moorage.client.kv.Kv.KvPage;
@@ -43,11 +45,12 @@ public final class KeysApi {
     public void get(HttpExchange exchange) throws IOException {
         EntryPath path = EntryPath.ofKey(exchange);
         Kv kv = volumes.keys(exchange, path.volume());
+        CallOptions call = new StateSelector(volumes, exchange, path.volume()).callOptions();
         if (path.key().isEmpty()) {
-            range(exchange, kv);
+            range(exchange, kv, call);
             return;
         }
-        KeyValue found = kv.get(path.key(), exchange.callOptions()).orElseThrow(path::notFound);
+        KeyValue found = kv.get(path.key(), call).orElseThrow(path::notFound);
         Entry entry = found.getEntry();
         EncryptedEntries.refuse(entry);
         Context context = exchange.context();
@@ -64,14 +67,14 @@ public final class KeysApi {
         context.result(found.getValue().toByteArray());
     }
 
-    private static void range(HttpExchange exchange, Kv kv) throws IOException {
+    private static void range(HttpExchange exchange, Kv kv, CallOptions call) throws IOException {
         boolean keysOnly = exchange.flag("keysOnly");
         KvPage page = kv.range(
                 exchange.query("prefix"),
                 exchange.query("startAfter"),
                 exchange.queryNumber("limit", 100, 1, 1000),
                 keysOnly,
-                exchange.callOptions());
+                call);
         Map<String, Object> json = new LinkedHashMap<>();
         json.put(
                 "items",

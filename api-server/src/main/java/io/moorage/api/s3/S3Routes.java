@@ -17,6 +17,7 @@ import static io.moorage.api.s3.http.S3Target.Level.BUCKET;
 import static io.moorage.api.s3.http.S3Target.Level.OBJECT;
 import static io.moorage.api.s3.http.S3Target.Level.SERVICE;
 
+import io.moorage.api.history.SnapshotPath;
 import io.moorage.api.http.Problem;
 import io.moorage.api.s3.bucket.Authorization;
 import io.moorage.api.s3.bucket.Bucket;
@@ -58,6 +59,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -375,6 +377,9 @@ final class S3Routes {
             if (route.handler() == null) {
                 throw S3Exception.notImplemented(route.operation() + " is not implemented.");
             }
+            if (route.check() == Check.READ && readSnapshot(route, exchange, bucket)) {
+                return;
+            }
             if (route.permission() != null) {
                 authorization.check(exchange, bucket, route.permission());
             }
@@ -382,10 +387,32 @@ final class S3Routes {
         route.handler().handle(exchange, bucket == null ? null : bucket.with(options(exchange)));
     }
 
+    /** Serves a listing or the read of an object below .snapshot/NAME/. @return false if the request is about the present state */
+    private boolean readSnapshot(Route route, S3Exchange exchange, Bucket bucket) throws IOException {
+        boolean isListing = route.operation().startsWith("ListObjects");
+        String path = isListing ? exchange.query("prefix").orElse("") : exchange.key();
+        if (!SnapshotPath.isReserved(path) || route.subresource().equals("uploadId")) {
+            return false;
+        }
+        Optional<SnapshotPath> found = bucket.with(options(exchange))
+                .snapshotPath(exchange, path)
+                .filter(each -> isListing || !each.key().isEmpty());
+        if (found.isPresent()) {
+            S3Exchange inner = exchange.inSnapshot(found.get().key());
+            authorization.check(inner, bucket, route.permission());
+            // A listing answers with the prefix that the client sent.
+            route.handler()
+                    .handle(
+                            isListing ? exchange : inner,
+                            bucket.with(found.get().call()));
+        }
+        return found.isPresent();
+    }
+
     /** The headers that REST has, too. */
     private static CallOptions options(S3Exchange exchange) {
         try {
-            return exchange.http().callOptions().withAsOfVersion(0);
+            return exchange.http().headerOptions();
         } catch (Problem e) {
             throw new S3Exception(S3ErrorCode.INVALID_ARGUMENT, e.getMessage());
         }

@@ -6,6 +6,7 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore;
+import io.moorage.client.VolumeHistory;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.placement.VolumeCheck;
@@ -56,6 +57,11 @@ final class AuthorizedStore implements VolumeStore {
     @Override
     public VersionedStore versions() {
         throw new UnsupportedOperationException("only S3 uses versions, and it checks rights by itself");
+    }
+
+    @Override
+    public VolumeHistory history() {
+        throw new UnsupportedOperationException("use AuthorizedVolumes.history");
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.moorage.api.security;
 
 import io.moorage.api.cluster.VolumeAccess;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.client.VolumeHistory;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.control.ControlPlane.VolumeRequest;
@@ -59,5 +60,15 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
     public VolumeRef find(HttpExchange exchange, String volume, String prefix) {
         exchange.authorizer().check(Authorizer.Permission.READ, Authorizer.Scope.below(volume, prefix));
         return volumes.find(volume);
+    }
+
+    /**
+     * Opens the earlier states of a volume that the sender may see. That is enough for the names and sizes of its snapshots; the caller
+     * checks the rights for keys and for changes.
+     *
+     * @throws io.moorage.api.http.Problem 403 or 404
+     */
+    public VolumeHistory history(HttpExchange exchange, String volume) {
+        return volumes.stores().apply(findVisible(exchange, volume)).history();
     }
 }

@@ -80,6 +80,7 @@ public final class Authorizer {
     private final Policies policies;
     private Decision last = new Decision(true, "");
     private String lastScope = "";
+    private boolean needsGrants;
 
     /** @param conditions see {@link Policies#decide}; called at most once for each decision */
     public Authorizer(Principal principal, Supplier<Map<String, String>> conditions, Policies policies) {
@@ -112,6 +113,18 @@ public final class Authorizer {
         return conditions;
     }
 
+    /**
+     * Lets policies only deny for the rest of this request, which reads an earlier state. Making a volume public must not publish what
+     * was deleted from it.
+     */
+    public void requireGrants() {
+        needsGrants = true;
+    }
+
+    private boolean isBinding(Decision ofPolicy) {
+        return !needsGrants || !ofPolicy.allowed();
+    }
+
     /** Decides about entries of a volume. */
     public Decision decide(Permission permission, Scope scope) {
         return remember(evaluate(permission, scope), scope.toString());
@@ -121,12 +134,15 @@ public final class Authorizer {
         return Optional.of(permission.action())
                 .filter(action -> !action.isEmpty())
                 .flatMap(action -> policies.decide(principal, conditions, action, scope))
+                .filter(this::isBinding)
                 .orElseGet(() -> byRoleOrGrant(permission.access(), scope));
     }
 
     /** Like {@link #decide(Permission, Scope)}, for a front end that has evaluated the policy of the volume itself. */
     public Decision decide(Permission permission, Scope scope, Optional<Decision> policy) {
-        return remember(policy.orElseGet(() -> byRoleOrGrant(permission.access(), scope)), scope.toString());
+        return remember(
+                policy.filter(this::isBinding).orElseGet(() -> byRoleOrGrant(permission.access(), scope)),
+                scope.toString());
     }
 
     private Decision byRoleOrGrant(Access needed, Scope scope) {

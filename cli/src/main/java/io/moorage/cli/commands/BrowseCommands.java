@@ -127,7 +127,7 @@ public final class BrowseCommands {
 
         @Override
         protected ExitCode run() throws IOException {
-            RemotePath path = RemotePath.parse(place);
+            RemotePath path = RemotePath.parseSource(place);
             if (path.isVolume()) {
                 throw Failure.usage(path + " is a whole volume; see `moorage volume show " + path.volume() + "`");
             }
@@ -137,7 +137,7 @@ public final class BrowseCommands {
                 return ExitCode.DONE;
             }
             Table table = new Table()
-                    .row("path", path.volume() + ":" + entry.path("key").asText())
+                    .row("path", path.withKey(entry.path("key").asText()))
                     .row("kind", entry.path("kind").asText());
             if (!isDirectory(entry)) {
                 long size = entry.path("size").asLong();

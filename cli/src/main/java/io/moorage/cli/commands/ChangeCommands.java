@@ -73,7 +73,7 @@ public final class ChangeCommands {
         private long remove(ApiClient api, RemotePath path) {
             long removed = path.isDirectory() ? 0 : removeFile(api, path);
             if (recursive) {
-                removed += api.delete(ApiRequest.of("DELETE", path.directory().url() + "?recursive=true")
+                removed += api.delete(ApiRequest.of("DELETE", path.directory().url("recursive=true"))
                                 .maxSilence(MAX_SILENCE))
                         .path("deleted")
                         .asLong();
@@ -156,7 +156,7 @@ public final class ChangeCommands {
 
         @Override
         protected ExitCode run() throws IOException {
-            RemotePath source = RemotePath.parse(from);
+            RemotePath source = operation.equals("copy") ? RemotePath.parseSource(from) : RemotePath.parse(from);
             RemotePath target = RemotePath.parse(to);
             if (!source.volume().equals(target.volume())) {
                 throw Failure.usage("source and target are in different volumes; use `moorage get -r " + source
@@ -187,8 +187,10 @@ public final class ChangeCommands {
             try {
                 return api.send(ApiRequest.of(
                                 "POST",
-                                source.url() + "?op=" + operation + "&overwrite=" + force + "&to="
-                                        + PercentCoding.encode(target.key()))
+                                source.url(
+                                        "op=" + operation,
+                                        "overwrite=" + force,
+                                        "to=" + PercentCoding.encode(target.key())))
                         .notIdempotent());
             } catch (Failure e) {
                 throw e.problem().equals("precondition-failed")

@@ -46,7 +46,7 @@ public final class GetCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException {
-        RemotePath from = RemotePath.parse(source);
+        RemotePath from = RemotePath.parseSource(source);
         options.check();
         ApiClient api = session.client();
         if (target.equals("-")) {
@@ -89,7 +89,7 @@ public final class GetCommand extends CliCommand {
         protected ExitCode run() throws IOException {
             Download download = new Download(session.client(), new Progress(session.console(), "cat", false), true);
             for (String source : sources) {
-                RemotePath path = RemotePath.parse(source);
+                RemotePath path = RemotePath.parseSource(source);
                 download.toStream(path, download.find(path), session.console().bytes());
             }
             return ExitCode.DONE;

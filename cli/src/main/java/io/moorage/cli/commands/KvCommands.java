@@ -50,9 +50,12 @@ public final class KvCommands extends CliCommand.Group {
 
     /** Parses VOLUME:KEY. */
     static RemotePath parseKey(String place) {
-        RemotePath path = RemotePath.parse(place);
+        return requireKey(RemotePath.parse(place));
+    }
+
+    private static RemotePath requireKey(RemotePath path) {
         if (path.isVolume()) {
-            throw Failure.usage("'" + place + "' does not name a key; write VOLUME:KEY");
+            throw Failure.usage("'" + path + "' does not name a key; write VOLUME:KEY");
         }
         return path;
     }
@@ -122,7 +125,8 @@ public final class KvCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            ApiRequest request = ApiRequest.of("GET", url(parseKey(place)));
+            RemotePath path = requireKey(RemotePath.parseSource(place));
+            ApiRequest request = ApiRequest.of("GET", url(path) + path.query());
             if (session.json()) {
                 session.printJson(session.client().send(request.header("Accept", "application/json")));
             } else {
@@ -231,14 +235,15 @@ public final class KvCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            RemotePath prefix = RemotePath.parse(place.contains(":") ? place : place + ":");
+            RemotePath prefix = RemotePath.parseVolumeOrPath(place);
             String after = "";
             int left = limit;
             do {
                 JsonNode page = session.client()
-                        .get("/kv/" + PercentCoding.encodePath(prefix.volume()) + "?prefix="
-                                + PercentCoding.encode(prefix.key()) + "&startAfter=" + PercentCoding.encode(after)
-                                + "&limit=" + Math.min(left, KEYS_PER_PAGE) + (keysOnly ? "&keysOnly=true" : ""));
+                        .get("/kv/" + PercentCoding.encodePath(prefix.volume())
+                                + prefix.query("prefix=" + PercentCoding.encode(prefix.key())) + "&startAfter="
+                                + PercentCoding.encode(after) + "&limit=" + Math.min(left, KEYS_PER_PAGE)
+                                + (keysOnly ? "&keysOnly=true" : ""));
                 for (JsonNode item : page.path("items")) {
                     session.print(
                             session.json()

@@ -12,6 +12,7 @@ import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.PercentCoding;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -221,6 +222,14 @@ public final class VolumeCommands extends CliCommand.Group {
                     .row("versioning", volume.path("versioning").asText())
                     .row("created", volume.path("createdAt").asText())
                     .row("group", volume.path("group").asText());
+            if (volume.hasNonNull("historySince")) {
+                Duration window =
+                        Duration.ofSeconds(volume.path("historyWindowSeconds").asLong());
+                table.row(
+                        "history",
+                        Units.duration(window) + ", back to "
+                                + volume.path("historySince").asText());
+            }
             volume.path("labels")
                     .properties()
                     .forEach(label -> table.row(
@@ -233,7 +242,8 @@ public final class VolumeCommands extends CliCommand.Group {
 
     @Command(
             name = "set",
-            description = "Changes the quota, consistency or labels of a volume. New labels replace all present ones.")
+            description =
+                    "Changes the quota, consistency, history window or labels of a volume. New labels replace all present ones.")
     static final class Update extends CliCommand {
         @Mixin
         private Settings settings;
@@ -241,11 +251,22 @@ public final class VolumeCommands extends CliCommand.Group {
         @Parameters(paramLabel = "NAME", description = "name of the volume")
         private String name;
 
+        @Option(
+                names = "--history-window",
+                paramLabel = "TIME",
+                description = "how long every earlier state stays readable, such as 24h; 0 discards that history")
+        private Duration historyWindow;
+
         @Override
         protected ExitCode run() throws IOException {
             Map<String, Object> changes = settings.json();
+            if (historyWindow != null) {
+                changes.put(
+                        "historyWindowSeconds", historyWindow.plusMillis(999).toSeconds());
+            }
             if (changes.isEmpty()) {
-                throw Failure.usage("nothing to change: give --quota, --quota-entries, --consistency or --label");
+                throw Failure.usage(
+                        "nothing to change: give --quota, --quota-entries, --consistency, --history-window or --label");
             }
             Answer<JsonNode> answer =
                     session.client().exchange(ApiRequest.of("PATCH", path(name)).json(changes));

@@ -68,7 +68,7 @@ public final class Download {
         RemotePath directory = source.directory();
         remote.forEach(directory, true, json -> {
             RemoteFiles.Entry entry = RemoteFiles.Entry.of(json);
-            RemotePath path = new RemotePath(directory.volume(), entry.key());
+            RemotePath path = directory.withKey(entry.key());
             String relative = entry.key().substring(directory.key().length());
             progress.expect(entry.size());
             transfers.submit(

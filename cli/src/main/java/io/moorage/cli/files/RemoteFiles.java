@@ -90,8 +90,8 @@ public final class RemoteFiles {
      * Returns a page with the first entry whose key starts with this one. The key itself sorts before all longer ones.
      */
     private JsonNode first(RemotePath prefix) {
-        return api.get(new RemotePath(prefix.volume(), "").url() + "?recursive=true&limit=1&prefix="
-                + PercentCoding.encode(prefix.key()));
+        return api.get(
+                prefix.withKey("").url("recursive=true", "limit=1", "prefix=" + PercentCoding.encode(prefix.key())));
     }
 
     /**
@@ -100,7 +100,7 @@ public final class RemoteFiles {
      * @param recursive whether to visit everything; otherwise a subdirectory is one entry, {"key":…,"kind":"directory"}
      */
     public void forEach(RemotePath directory, boolean recursive, Visitor visitor) throws IOException {
-        String base = directory.directory().url() + "?recursive=" + recursive + "&startAfter=";
+        String base = directory.directory().url("recursive=" + recursive, "startAfter=");
         String after = "";
         JsonNode page;
         do {

@@ -2,43 +2,107 @@ package io.moorage.cli.files;
 
 import io.moorage.cli.Failure;
 import io.moorage.protocol.PercentCoding;
+import io.moorage.protocol.PointInTime;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
- * The name of a file or directory in a volume, written VOLUME:PATH. Immutable.
+ * The name of a file or directory in a volume, written VOLUME:PATH or VOLUME@STATE:PATH. Immutable.
  *
+ * @param state the name of a snapshot, or an absolute time; "" for the present state
  * @param key "" for the whole volume; ends with "/" if it is written as a directory
  */
-public record RemotePath(String volume, String key) {
+public record RemotePath(String volume, String state, String key) {
+    /** VOLUME, an optional @STATE and an optional :PATH. The colons of a time belong to the state. */
+    private static final Pattern SYNTAX = Pattern.compile(
+            "([^:/@]+)(?:@([-\\d]{10}T[\\d:.]+(?:Z|[-+]\\d\\d:\\d\\d)|[^:/]+))?(?::(.*))?", Pattern.DOTALL);
 
-    /** @throws Failure if the text is not VOLUME:PATH */
+    /** Creates a path in the present state. */
+    public RemotePath(String volume, String key) {
+        this(volume, "", key);
+    }
+
+    /** Parses a path in the present state. @throws Failure if the text is not VOLUME:PATH */
     public static RemotePath parse(String text) {
-        int colon = text.indexOf(':');
-        if (colon < 1 || text.substring(0, colon).contains("/")) {
+        RemotePath path = parseSource(text);
+        if (!path.state.isEmpty()) {
+            throw Failure.usage("'" + text + "' names an earlier state, which can only be read; write "
+                    + new RemotePath(path.volume, path.key) + " for the present one");
+        }
+        return path;
+    }
+
+    /** Parses a path that is only read. @throws Failure if the text is not VOLUME[@STATE]:PATH */
+    public static RemotePath parseSource(String text) {
+        return parse(text, true);
+    }
+
+    /** As {@link #parseSource}, but the colon after a volume may be omitted. */
+    public static RemotePath parseVolumeOrPath(String text) {
+        return parse(text, false);
+    }
+
+    private static RemotePath parse(String text, boolean needsColon) {
+        Matcher parts = SYNTAX.matcher(text);
+        if (!parts.matches() || needsColon && parts.group(3) == null) {
             throw Failure.usage("'" + text + "' does not name a volume; write VOLUME:PATH, as in photos:2026/a.jpg");
         }
         // Keys are relative to the volume, but people also write photos:/a.jpg.
-        String key = text.substring(colon + 1);
-        return new RemotePath(text.substring(0, colon), key.startsWith("/") ? key.substring(1) : key);
+        String key = parts.group(3) == null ? "" : parts.group(3);
+        return new RemotePath(
+                parts.group(1),
+                parts.group(2) == null ? "" : parseState(parts.group(2)),
+                key.startsWith("/") ? key.substring(1) : key);
     }
 
-    /** As {@link #parse}, but the colon after a volume may be omitted. */
-    public static RemotePath parseVolumeOrPath(String text) {
-        return text.contains(":") || text.contains("/") ? parse(text) : parse(text + ":");
+    /** Makes a relative time absolute, so that all requests of a command read the same state. */
+    public static String parseState(String text) {
+        try {
+            return PointInTime.isTime(text)
+                    ? PointInTime.parse(text, Instant.now().truncatedTo(ChronoUnit.MILLIS))
+                            .toString()
+                    : text;
+        } catch (IllegalArgumentException e) {
+            throw Failure.usage(e.getMessage());
+        }
     }
 
-    /** Path in the REST API. */
-    public String url() {
-        return "/storage/volumes/" + PercentCoding.encodePath(volume) + "/files/" + PercentCoding.encodePath(key);
+    /** Path of the volume in the REST API. */
+    public String volumeUrl() {
+        return "/storage/volumes/" + PercentCoding.encodePath(volume);
+    }
+
+    /** Path and query in the REST API. @param parameters each NAME=VALUE, percent-encoded */
+    public String url(String... parameters) {
+        return volumeUrl() + "/files/" + PercentCoding.encodePath(key) + query(parameters);
+    }
+
+    /** Returns a query with the parameter that selects the state, followed by the given ones; "" if there are none. */
+    public String query(String... parameters) {
+        List<String> all = new ArrayList<>(List.of(parameters));
+        if (!state.isEmpty()) {
+            all.add(0, (PointInTime.isTime(state) ? "at=" : "snapshot=") + PercentCoding.encode(state));
+        }
+        return all.isEmpty() ? "" : "?" + String.join("&", all);
+    }
+
+    /** Returns another path in the same state of the volume. */
+    public RemotePath withKey(String other) {
+        return new RemotePath(volume, state, other);
     }
 
     /** Returns the path of something in this directory. */
     public RemotePath child(String name) {
-        return new RemotePath(volume, directory().key + name);
+        return withKey(directory().key + name);
     }
 
     /** Returns the same path, written as a directory. */
     public RemotePath directory() {
-        return isDirectory() ? this : new RemotePath(volume, key + "/");
+        return isDirectory() ? this : withKey(key + "/");
     }
 
     /** Whether the path is written as a directory; one that is not may still name a directory. */
@@ -58,6 +122,6 @@ public record RemotePath(String volume, String key) {
 
     @Override
     public String toString() {
-        return volume + ":" + key;
+        return volume + (state.isEmpty() ? "" : "@" + state) + ":" + key;
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import java.net.URI;
+import java.time.Instant;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.NotEmpty;
@@ -57,5 +58,16 @@ class RemotePathTest {
         net.jqwik.api.Assume.that(key.chars().noneMatch(c -> Character.isSurrogate((char) c)));
         String url = new RemotePath("v", key).url();
         assertThat(URI.create("http://h" + url).getPath()).isEqualTo("/storage/volumes/v/files/" + key);
+    }
+
+    @Test
+    void stateIsASnapshotOrATime() {
+        assertThat(RemotePath.parseSource("v@monday:a@b:c")).isEqualTo(new RemotePath("v", "monday", "a@b:c"));
+        assertThat(RemotePath.parseSource("v@2026-12-17T10:00+01:00:12:a"))
+                .isEqualTo(new RemotePath("v", "2026-12-17T09:00:00Z", "12:a"));
+        assertThat(RemotePath.parseVolumeOrPath("v@2026-12-17T10:00Z").query())
+                .isEqualTo("?at=2026-12-17T10%3A00%3A00Z");
+        assertThat(Instant.parse(RemotePath.parseSource("v@-15m:a").state()))
+                .isBetween(Instant.now().minusSeconds(1000), Instant.now().minusSeconds(900));
     }
 }

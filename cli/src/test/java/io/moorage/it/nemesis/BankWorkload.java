@@ -12,6 +12,7 @@ import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.KeyValue;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReleasePin;
+import io.moorage.protocol.v1.RestoreState;
 import io.moorage.protocol.v1.Transact;
 import java.io.IOException;
 import java.util.List;
@@ -23,7 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Transfers money between accounts by transactions. Every read of all accounts, of the current state and of snapshots,
- * must find the whole sum.
+ * must find the whole sum, also while snapshots are restored.
  */
 final class BankWorkload implements Workload {
     private static final int ACCOUNTS = 6;
@@ -97,7 +98,7 @@ final class BankWorkload implements Workload {
                 + volume.kv(client).transact(transfer, VolumeClients.WRITE).getSucceeded();
     }
 
-    /** Takes a snapshot and reads it twice, account by account, while transfers go on. */
+    /** Takes a snapshot and reads it twice, account by account, while transfers continue. Then restores it. */
     private String readSnapshot(int client) {
         String name = "bank-" + client + "-" + snapshots.incrementAndGet();
         CreatePin create = CreatePin.newBuilder()
@@ -114,6 +115,9 @@ final class BankWorkload implements Workload {
             if (!first.equals(second)) {
                 anomalies.add(new Anomaly(name(), "snapshot " + name + " changed", first + "\n" + second));
             }
+            volume.submit(Command.newBuilder()
+                    .setRestoreState(
+                            RestoreState.newBuilder().setVersion(version).setPath(PREFIX)));
             return first;
         } finally {
             release(name);

@@ -45,7 +45,8 @@ public interface ControlPlane extends AutoCloseable {
             Optional<Long> quotaEntries,
             Optional<Consistency> consistency,
             Optional<Map<String, String>> labels,
-            Optional<ChangeRetention> changes) {}
+            Optional<ChangeRetention> changes,
+            Optional<Duration> historyWindow) {}
 
     /**
      * Progress of a change.
@@ -104,7 +105,7 @@ public interface ControlPlane extends AutoCloseable {
     }
 
     /**
-     * Changes quotas, consistency, labels and change feed.
+     * Changes quotas, consistency, labels, change feed and history window.
      *
      * @param wait how long to wait until the change is in effect
      */

@@ -39,6 +39,8 @@ import io.moorage.protocol.v1.TransactResult;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -138,8 +140,29 @@ public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, V
                             .toList(),
                     page.getTruncated());
         }
+        if (call.asOfVersion() != 0) {
+            return withValues(range(prefix, startAfter, limit, true, call), call);
+        }
         KvResult result = one(KvOperations.range(prefix, startAfter, limit, false), call);
         return new KvPage(result.getEntriesList(), result.getTruncated());
+    }
+
+    /** Reads the values of an earlier state one by one, because transactions see only the present. The page may get shorter. */
+    private KvPage withValues(KvPage keys, CallOptions call) {
+        List<KeyValue> values = new ArrayList<>();
+        long bytes = 0;
+        for (KeyValue each : keys.entries()) {
+            boolean isTooLarge = each.getEntry().getSize() > StoreLimits.MAX_VALUE_BYTES;
+            bytes += isTooLarge ? 0 : each.getEntry().getSize();
+            if (bytes > StoreLimits.MAX_TRANSACT_BYTES) {
+                return new KvPage(values, true);
+            }
+            Optional<KeyValue> read =
+                    isTooLarge ? Optional.empty() : get(each.getEntry().getKey(), call);
+            values.add(
+                    read.orElseGet(() -> each.toBuilder().setValueOmitted(true).build()));
+        }
+        return new KvPage(values, keys.truncated());
     }
 
     private KvResult one(KvOperation operation, CallOptions call) {

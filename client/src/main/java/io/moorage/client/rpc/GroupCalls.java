@@ -20,6 +20,8 @@ import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReadConcern;
+import io.moorage.protocol.v1.ReadHistoryRequest;
+import io.moorage.protocol.v1.ReadHistoryResponse;
 import io.moorage.protocol.v1.ReadLeaseRequest;
 import io.moorage.protocol.v1.ReadLeaseResponse;
 import io.moorage.protocol.v1.ReadLogRequest;
@@ -156,6 +158,17 @@ public final class GroupCalls implements AutoCloseable {
                 ListVolumesResponse::getAppliedVersion);
     }
 
+    /** Asks about earlier states of a volume. @param request all but its group and concern */
+    public ReadHistoryResponse readHistory(GroupId group, ReadHistoryRequest.Builder request, CallOptions options) {
+        request.setGroupId(group.toBytes()).setConcern(concern(group, options));
+        return read(
+                group,
+                options,
+                Call.newBuilder().setReadHistory(request),
+                Answer::getReadHistory,
+                ReadHistoryResponse::getAppliedVersion);
+    }
+
     /** Reads a lease and its keys. @param request all but its group and concern */
     public ReadLeaseResponse lease(GroupId group, ReadLeaseRequest.Builder request, CallOptions options) {
         request.setGroupId(group.toBytes()).setConcern(concern(group, options));
@@ -190,9 +203,11 @@ public final class GroupCalls implements AutoCloseable {
 
     private ReadConcern concern(GroupId group, CallOptions options) {
         boolean eventual = options.consistency() == Consistency.CONSISTENCY_EVENTUAL;
+        // A replica that has not reached an earlier state yet would answer with a still earlier one.
+        long known = Math.max(seen(group), options.asOfVersion());
         return ReadConcern.newBuilder()
                 .setConsistency(options.consistency())
-                .setMinVersion(eventual ? Math.max(options.minVersion(), seen(group)) : options.minVersion())
+                .setMinVersion(eventual ? Math.max(options.minVersion(), known) : options.minVersion())
                 .setAsOfVersion(options.asOfVersion())
                 .build();
     }

@@ -1,5 +1,6 @@
 package io.moorage.api.s3.bucket;
 
+import io.moorage.api.history.SnapshotPath;
 import io.moorage.api.http.Problem;
 import io.moorage.api.s3.http.Owner;
 import io.moorage.api.s3.http.S3ErrorCode;
@@ -142,6 +143,13 @@ public final class Authorization {
                 : Scope.key(bucket.name(), key);
         if (!authorizer.decide(permission, scope, policy).allowed()) {
             throw denied();
+        }
+        boolean changesSnapshot = permission.access() != Access.READ_ONLY
+                && SnapshotPath.isReserved(key)
+                && (permission.equals(Permission.WRITE)
+                        || bucket.snapshotPath(exchange, key).isPresent());
+        if (changesSnapshot) {
+            throw new S3Exception(S3ErrorCode.ACCESS_DENIED, "The key " + SnapshotPath.readOnlyMessage(key) + ".");
         }
     }
 

@@ -2,6 +2,7 @@ package io.moorage.api.s3.bucket;
 
 import io.moorage.api.cluster.VolumeAccess;
 import io.moorage.api.cluster.VolumeSettings.DescribedVolume;
+import io.moorage.api.history.SnapshotPath;
 import io.moorage.api.http.Problem;
 import io.moorage.api.s3.auth.BucketPolicy;
 import io.moorage.api.s3.http.S3ErrorCode;
@@ -92,6 +93,11 @@ public final class Bucket {
         } catch (Problem e) {
             throw new S3Exception(S3ErrorCode.NO_SUCH_BUCKET).with("BucketName", name());
         }
+    }
+
+    /** Finds the snapshot that a key or prefix leads into; see {@link SnapshotPath#resolve}. */
+    public Optional<SnapshotPath> snapshotPath(S3Exchange exchange, String path) {
+        return SnapshotPath.resolve(exchange.http().authorizer(), name(), this::store, path, options);
     }
 
     /** Whether objects are encrypted if their requests do not ask for it. */

@@ -69,6 +69,13 @@ public final class Query {
                 .findFirst();
     }
 
+    /** Returns this query with another value for a parameter that it has. */
+    Query with(String name, String value) {
+        return new Query(parameters.stream()
+                .map(each -> each.name().equals(name) ? new Parameter(name, value) : each)
+                .toList());
+    }
+
     public boolean has(String name) {
         return first(name).isPresent();
     }

@@ -56,6 +56,22 @@ public final class S3Exchange {
         return new S3Exchange(http, form, new S3Target(target.bucket(), key), new Authentication(principal, payload));
     }
 
+    /**
+     * The same request for a key within a snapshot, or for a prefix if it is a listing. Policies then see the same resource and
+     * s3:prefix as in the present state.
+     */
+    public S3Exchange inSnapshot(String key) {
+        boolean isListing = target.key().isEmpty();
+        Query query = isListing ? head.query().with("prefix", key) : head.query();
+        S3Exchange inner = new S3Exchange(
+                http,
+                new RequestHead(head.method(), head.rawPath(), query, head.headers(), head.received()),
+                isListing ? target : new S3Target(target.bucket(), key),
+                new Authentication(principal(), payload));
+        http.authorizer().requireGrants();
+        return inner;
+    }
+
     /** The request as all front ends know it. */
     public HttpExchange http() {
         return http;

@@ -134,7 +134,7 @@ public final class UploadParts {
         Entry part;
         try (EntryReader reader = source.open(original)) {
             part = sameVolume && plain && range.getLength() > 0
-                    ? copy.shareExtents(reader)
+                    ? copy.shareExtents(reader, source.asOfVersion())
                     : copy.streamBytes(encryption.decrypt(reader, sourceKey), encryptor);
         }
         encryptor.ifPresent(used -> used.responseHeaders().forEach(exchange::setHeader));
@@ -187,7 +187,7 @@ public final class UploadParts {
             checksum.ifPresent(checksums::add);
         }
 
-        Entry shareExtents(EntryReader reader) throws IOException {
+        Entry shareExtents(EntryReader reader, long asOfVersion) throws IOException {
             reader.transferTo(range.getOffset(), range.getLength(), RunningChecksum.output(checksums));
             CopyOptions options = new CopyOptions(
                     reader.entry().getKey(),
@@ -204,7 +204,7 @@ public final class UploadParts {
                     .store()
                     .hidden()
                     .versions()
-                    .copy(options, upload.bucket().options()));
+                    .copy(options, upload.bucket().options().withAsOfVersion(asOfVersion)));
         }
 
         /** @param reader of the plain bytes */

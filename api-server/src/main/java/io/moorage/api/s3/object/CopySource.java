@@ -78,9 +78,17 @@ public record CopySource(Bucket bucket, String key, Optional<String> version) {
     public static CopySource of(S3Exchange exchange, Authorization authorization) {
         Address address = Address.parse(exchange.header(HEADER).orElseThrow());
         Bucket bucket = authorization.require(exchange, address.bucket());
-        authorization.checkGet(
-                exchange, bucket, address.key(), address.version().isPresent());
-        return new CopySource(bucket, address.key(), address.version());
+        CopySource source = bucket.snapshotPath(exchange, address.key())
+                .filter(path -> !path.key().isEmpty())
+                .map(path -> new CopySource(bucket.with(path.call()), path.key(), address.version()))
+                .orElseGet(() -> new CopySource(bucket, address.key(), address.version()));
+        authorization.checkGet(exchange, bucket, source.key, address.version().isPresent());
+        return source;
+    }
+
+    /** Returns the version of the snapshot that has the object; 0 for the present state. */
+    public long asOfVersion() {
+        return bucket.options().asOfVersion();
     }
 
     /**

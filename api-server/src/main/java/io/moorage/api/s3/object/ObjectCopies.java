@@ -61,7 +61,8 @@ public final class ObjectCopies {
         boolean sameEncryption = encryption.canShareBytes(encrypted, exchange.headers(), encryptor);
         boolean ontoItself = bucket.name().equals(source.bucket().name())
                 && exchange.key().equals(source.key())
-                && source.version().isEmpty();
+                && source.version().isEmpty()
+                && source.asOfVersion() == 0;
         if (ontoItself
                 && !replaceMetadata
                 && sameEncryption
@@ -221,7 +222,8 @@ public final class ObjectCopies {
                     ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket),
                     Precondition.getDefaultInstance(),
                     target);
-            return CopySource.copyVersion(() -> bucket.store().versions().copy(options, bucket.options()));
+            return CopySource.copyVersion(() ->
+                    bucket.store().versions().copy(options, bucket.options().withAsOfVersion(source.asOfVersion())));
         }
 
         Entry streamBytes(ObjectEncryption encryption, Optional<Encryptor> encryptor) throws IOException {

@@ -1,5 +1,6 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.api.history.SnapshotPath;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.body.ObjectChecksum;
 import io.moorage.api.s3.bucket.Bucket;
@@ -8,8 +9,10 @@ import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlWriter;
+import io.moorage.client.CallOptions;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.VersionListing;
+import io.moorage.client.VolumeStore;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryVersion;
 import io.moorage.protocol.v1.ListResponse;
@@ -25,7 +28,7 @@ public final class ObjectListings {
     public void list(S3Exchange exchange, Bucket bucket) {
         ListParameters parameters = ListParameters.of(exchange, "max-keys");
         String marker = exchange.query("marker").orElse("");
-        exchange.respond(200, document(bucket, parameters, marker, page(bucket, parameters, marker)));
+        exchange.respond(200, document(bucket, parameters, marker, page(exchange, bucket, parameters, marker)));
     }
 
     static XmlDocument document(Bucket bucket, ListParameters parameters, String marker, ListResponse page) {
@@ -46,8 +49,11 @@ public final class ObjectListings {
         ListParameters parameters = ListParameters.of(exchange, "max-keys");
         Optional<String> token = exchange.query("continuation-token");
         String startAfter = exchange.query("start-after").orElse("");
-        ListResponse page =
-                page(bucket, parameters, token.map(ObjectListings::decodeToken).orElse(startAfter));
+        ListResponse page = page(
+                exchange,
+                bucket,
+                parameters,
+                token.map(ObjectListings::decodeToken).orElse(startAfter));
         boolean fetchOwner =
                 exchange.query("fetch-owner").filter("true"::equals).isPresent();
         exchange.respond(200, documentV2(bucket, parameters, token, startAfter, page, fetchOwner));
@@ -76,12 +82,22 @@ public final class ObjectListings {
     }
 
     /** @param after lists keys and common prefixes after this one; empty: from the first */
-    private static ListResponse page(Bucket bucket, ListParameters parameters, String after) {
+    private static ListResponse page(S3Exchange exchange, Bucket bucket, ListParameters parameters, String after) {
         if (parameters.max() == 0) {
             return ListResponse.getDefaultInstance();
         }
-        return bucket.store()
-                .list(parameters.prefix(), parameters.delimiter(), after, parameters.max(), bucket.options());
+        VolumeStore store = bucket.store();
+        CallOptions call = bucket.options();
+        if (call.asOfVersion() != 0) {
+            return SnapshotPath.of(parameters.prefix(), call)
+                    .list(store, parameters.delimiter(), after, parameters.max());
+        }
+        ListResponse page = store.list(parameters.prefix(), parameters.delimiter(), after, parameters.max(), call);
+        boolean showsSnapshots = SnapshotPath.listsNames(parameters.prefix(), parameters.delimiter())
+                && exchange.http().authorizer().sees(bucket.name());
+        return showsSnapshots
+                ? SnapshotPath.addNames(page, store.history().snapshots(call), after, parameters.max())
+                : page;
     }
 
     private static void writePage(

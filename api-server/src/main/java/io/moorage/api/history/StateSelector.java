@@ -1,0 +1,105 @@
+package io.moorage.api.history;
+
+import io.moorage.api.http.HttpExchange;
+import io.moorage.api.http.Problem;
+import io.moorage.api.security.AuthorizedVolumes;
+import io.moorage.client.CallOptions;
+import io.moorage.client.VolumeHistory;
+import io.moorage.client.VolumeStore;
+import io.moorage.protocol.PointInTime;
+import io.moorage.protocol.v1.ListResponse;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Finds the state of a volume that a request of the JSON APIs names: by one of the query parameters {@code snapshot}, {@code at} and
+ * {@code asOf}, or by a {@link SnapshotPath}. The caller still has to check the rights for each key.
+ */
+public record StateSelector(AuthorizedVolumes volumes, HttpExchange exchange, String volume) {
+    /** How far the clock of a client may be ahead. */
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
+
+    /** A key, and the options that read it in the selected state. */
+    public record SelectedKey(String key, CallOptions call) {}
+
+    /** Returns the options that read the state which the query names; by default the present one. */
+    public CallOptions callOptions() {
+        Optional<String> parameter = exchange.stateParameter();
+        if (parameter.isEmpty()) {
+            return exchange.headerOptions();
+        }
+        exchange.authorizer().requireGrants();
+        String value = exchange.query(parameter.get());
+        long version = switch (parameter.get()) {
+            case "snapshot" -> versionOfSnapshot(value);
+            case "at" -> versionAt("at", value);
+            default -> HttpExchange.number("asOf", value, 1, Long.MAX_VALUE);
+        };
+        return exchange.headerOptions().withAsOfVersion(version);
+    }
+
+    /** Selects the file or directory that a path and the query name. */
+    public SelectedKey select(String path) {
+        return snapshotPath(path)
+                .map(found -> new SelectedKey(found.key(), found.call()))
+                .orElseGet(() -> new SelectedKey(path, callOptions()));
+    }
+
+    /** Finds the snapshot that a path leads into. Within a state that the query names, all paths are ordinary keys. */
+    public Optional<SnapshotPath> snapshotPath(String path) {
+        return exchange.stateParameter().isPresent()
+                ? Optional.empty()
+                : SnapshotPath.resolve(
+                        exchange.authorizer(),
+                        volume,
+                        () -> volumes.volumes().store(volume),
+                        path,
+                        exchange.headerOptions());
+    }
+
+    /** Lists a page of the selected state, after checking the rights for the prefix. */
+    public ListResponse list(String prefix, String delimiter, String startAfter, int limit) {
+        VolumeStore store = volumes.store(exchange, volume);
+        Optional<SnapshotPath> path = snapshotPath(prefix);
+        if (path.isPresent()) {
+            return path.get().list(store, delimiter, startAfter, limit);
+        }
+        CallOptions call = callOptions();
+        ListResponse page = store.list(prefix, delimiter, startAfter, limit, call);
+        return call.asOfVersion() == 0 && SnapshotPath.listsNames(prefix, delimiter)
+                ? SnapshotPath.addNames(page, history().snapshots(call), startAfter, limit)
+                : page;
+    }
+
+    /** Returns the version of a state that is written as the name of a snapshot or as a time. */
+    long version(String field, String state) {
+        if (state == null || state.isEmpty()) {
+            throw Problem.invalid("'" + field + "' is missing; give the name of a snapshot, or a time such as -15m");
+        }
+        return PointInTime.isTime(state) ? versionAt(field, state) : versionOfSnapshot(state);
+    }
+
+    private long versionOfSnapshot(String name) {
+        return history().requireSnapshot(name, exchange.headerOptions()).pin().getVersion();
+    }
+
+    private long versionAt(String field, String text) {
+        Instant now = Instant.now();
+        Instant time;
+        try {
+            time = PointInTime.parse(text, now);
+        } catch (IllegalArgumentException e) {
+            throw Problem.invalid(field + " " + e.getMessage());
+        }
+        if (time.isAfter(now.plus(MAX_CLOCK_SKEW))) {
+            throw Problem.invalid(
+                    field + " '" + text + "' is in the future, as it is " + now + " now; check the time zone");
+        }
+        return history().versionAt(time, exchange.headerOptions());
+    }
+
+    private VolumeHistory history() {
+        return volumes.history(exchange, volume);
+    }
+}

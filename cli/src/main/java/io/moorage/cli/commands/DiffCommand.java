@@ -1,0 +1,121 @@
+package io.moorage.cli.commands;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.moorage.cli.CliCommand;
+import io.moorage.cli.ExitCode;
+import io.moorage.cli.files.RemoteFiles;
+import io.moorage.cli.files.RemotePath;
+import io.moorage.cli.rest.ApiClient;
+import io.moorage.protocol.PercentCoding;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "diff",
+        description = {
+            "Lists the files that were added, changed, removed or renamed since a snapshot or a time.",
+            "",
+            "Examples:",
+            "  moorage diff photos@monday",
+            "  moorage diff photos@-2h:2026/ --to=-1h"
+        })
+public final class DiffCommand extends CliCommand {
+    /** Bounds the memory. If more additions and removals lie between the two keys of a rename, they are listed separately. */
+    private static final int MAX_UNPAIRED = 50_000;
+
+    @Parameters(
+            paramLabel = "VOLUME@STATE[:PATH]",
+            description = "the first state, and the directory or file to compare")
+    private String place;
+
+    @Option(
+            names = "--to",
+            paramLabel = "STATE",
+            description = "the second state: a snapshot or a time (default: the present)")
+    private String to = "";
+
+    /** Added and removed files that may turn out to be half of a rename, by content id, oldest first. */
+    private final Map<String, Line> unpaired = new LinkedHashMap<>();
+
+    /** @param from the former key of a renamed file; otherwise null */
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    private record Line(String change, String key, String from) {}
+
+    private interface Output {
+        void print(Line line) throws IOException;
+    }
+
+    @Override
+    protected ExitCode run() throws IOException {
+        RemotePath first = SnapshotCommands.parseEarlier(place);
+        RemotePath second = new RemotePath(first.volume(), RemotePath.parseState(to), first.key());
+        ApiClient api = session.client();
+        RemoteFiles files = new RemoteFiles(api);
+        boolean isFile = !first.isDirectory()
+                && files.find(first).or(() -> files.find(second)).isPresent();
+        if (!isFile && !files.isDirectory(first) && !files.isDirectory(second)) {
+            throw RemoteFiles.notFound(first);
+        }
+        String url = first.volumeUrl() + "/difference?from=" + PercentCoding.encode(first.state()) + "&to="
+                + PercentCoding.encode(second.state()) + "&path="
+                + PercentCoding.encode((isFile ? first : first.directory()).key());
+        if (session.json()) {
+            try (JsonGenerator json = session.jsonStream()) {
+                json.writeStartArray();
+                compare(api, url, json::writePOJO);
+                json.writeEndArray();
+            }
+            session.print("");
+        } else {
+            compare(
+                    api,
+                    url,
+                    line -> session.print(String.format(
+                            "%-8s %s%s", line.change, line.from == null ? "" : line.from + " -> ", line.key)));
+        }
+        return ExitCode.DONE;
+    }
+
+    private void compare(ApiClient api, String url, Output output) throws IOException {
+        String after = "";
+        do {
+            JsonNode page = api.get(url + "&startAfter=" + PercentCoding.encode(after));
+            for (JsonNode item : page.path("items")) {
+                Line line =
+                        new Line(item.path("change").asText(), item.path("key").asText(), null);
+                Line complete =
+                        item.has("contentId") ? pair(item.path("contentId").asText(), line) : line;
+                if (complete != null) {
+                    output.print(complete);
+                }
+            }
+            after = page.path("next").asText();
+        } while (!after.isEmpty());
+        for (Line line : unpaired.values()) {
+            output.print(line);
+        }
+    }
+
+    /** Joins an added and a removed file with the same content into a rename. Returns a line that is ready to print, or null. */
+    private Line pair(String contentId, Line line) {
+        Line other = unpaired.putIfAbsent(contentId, line);
+        if (other == null) {
+            return unpaired.size() > MAX_UNPAIRED
+                    ? unpaired.remove(unpaired.keySet().iterator().next())
+                    : null;
+        }
+        if (other.change.equals(line.change)) {
+            return line;
+        }
+        unpaired.remove(contentId);
+        return line.change.equals("added")
+                ? new Line("renamed", line.key, other.key)
+                : new Line("renamed", other.key, line.key);
+    }
+}

@@ -1,0 +1,317 @@
+package io.moorage.it.s3;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.moorage.api.users.Users.AccessGrant;
+import io.moorage.api.users.Users.AccessKey;
+import io.moorage.api.users.Users.ClusterRole;
+import io.moorage.cli.Console;
+import io.moorage.cli.MoorageCommand;
+import io.moorage.client.CallOptions;
+import io.moorage.client.VolumeStore;
+import io.moorage.it.S3Fixture;
+import io.moorage.it.TestUsers;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.CreatePin;
+import io.moorage.protocol.v1.PinKind;
+import io.moorage.protocol.v1.Precondition;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CommonPrefix;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.S3Object;
+
+/** Snapshots and the history window by the command line, REST and S3. Each test has a volume with a snapshot "s" and later changes. */
+@ExtendWith(S3Fixture.class)
+class SnapshotsTest {
+    private static final AtomicInteger VOLUMES = new AtomicInteger();
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
+    private static final String LARGE = "large".repeat(20_000);
+
+    private final String volume = "snapshots-" + VOLUMES.incrementAndGet();
+    private final S3Client s3 = S3Clients.alice();
+    private VolumeStore store;
+
+    @TempDir
+    Path directory;
+
+    @BeforeEach
+    void fill() throws Exception {
+        new io.moorage.cli.rest.AccessKey(TestUsers.ADMIN.id(), TestUsers.ADMIN.secret())
+                .write(directory.resolve("key"));
+        store = S3Fixture.volume(volume);
+        put("docs/a", "old");
+        put("docs/large", LARGE);
+        put("secret", "hidden");
+        store.history().createSnapshot("s", CallOptions.DEFAULT);
+        put("docs/a", "new");
+        put("docs/added", "added");
+        s3.deleteObject(b -> b.bucket(volume).key("docs/large"));
+    }
+
+    @AfterEach
+    void checkReferences() {
+        s3.close();
+        assertThat(store.check(false).references().getFaultsList()).isEmpty();
+    }
+
+    @Test
+    void commandLineReadsComparesAndRestores() throws Exception {
+        assertThat(moorage(0, "cat $V@s:docs/a $V:.snapshot/s/docs/a $V:docs/a"))
+                .isEqualTo("oldoldnew");
+        assertThat(moorage(0, "kv get $V@s:docs/a")).isEqualTo("old");
+        assertThat(moorage(0, "kv ls $V@s:docs/a")).contains("old").doesNotContain("added");
+        assertThat(moorage(0, "ls $V:.snapshot")).isEqualToIgnoringNewLines("s/");
+        moorage(0, "get -r $V@s:docs " + directory + "/");
+        assertThat(directory.resolve("docs/large")).hasContent(LARGE);
+        assertThat(rest(TestUsers.ADMIN, "GET", "/snapshots/s")).contains("\"exclusiveBytes\":100003");
+
+        moorage(0, "mv $V:secret $V:moved");
+        assertThat(moorage(0, "diff $V@s").lines())
+                .containsExactlyInAnyOrder(
+                        "changed  docs/a", "added    docs/added", "removed  docs/large", "renamed  secret -> moved");
+        moorage(0, "cp -r $V@s:docs $V:copy");
+        assertThat(get("copy/a")).isEqualTo("old");
+        assertThat(moorage(0, "snapshot restore $V@s:docs --undo-snapshot undo"))
+                .contains("1 added, 1 changed, 1 removed");
+        assertThat(moorage(0, "diff $V@s:docs")).isEmpty();
+        assertThat(moorage(0, "diff $V@s:docs/a --to undo --json"))
+                .contains("changed")
+                .doesNotContain("added");
+        moorage(0, "snapshot rm $V@s");
+        assertThat(get("docs/large")).isEqualTo(LARGE);
+        assertThat(moorage(3, "cat $V@s:docs/a")).contains("has no snapshot 's'");
+        moorage(0, "snapshot restore $V@undo");
+        assertThat(get("docs/a")).isEqualTo("new");
+    }
+
+    @Test
+    void restoreInStepsHasOneUndoSnapshot() {
+        put("many/0", "x");
+        Precondition always = Precondition.getDefaultInstance();
+        for (int i = 1; i <= 11; i++) {
+            store.copy("many/", "half/", always, always, "", null, CallOptions.DEFAULT);
+            store.rename("half/", "many/" + i + "/", always, always, CallOptions.DEFAULT);
+        }
+        assertThat(moorage(0, "snapshot restore $V@s --in-steps --undo-snapshot undo"))
+                .contains("2049 removed");
+        assertThat(moorage(0, "diff $V@s")).isEmpty();
+        assertThat(moorage(0, "diff $V@undo").lines()).hasSize(2051);
+    }
+
+    @Test
+    void historyWindowKeepsEveryMoment() {
+        assertThat(moorage(3, "cat $V@-0s:docs/a")).contains("no history window");
+        moorage(0, "volume set $V --history-window 90m");
+        assertThat(S3Fixture.resource(volume).get().getSpec().historyWindow()).isEqualTo("1h30m");
+        Instant moment = Instant.now();
+        await().until(() -> System.currentTimeMillis() > moment.toEpochMilli());
+        moorage(0, "rm -r -f $V:");
+        assertThat(moorage(0, "cat $V@" + moment + ":docs/a")).isEqualTo("new");
+        assertThat(moorage(3, "ls $V@-1h")).contains("its history begins at");
+        assertThat(moorage(2, "ls $V@2999-01-01T00:00Z")).contains("in the future");
+        moorage(0, "snapshot restore $V@" + moment);
+        assertThat(get("docs/added")).isEqualTo("added");
+    }
+
+    @Test
+    void s3ListsReadsAndCopiesFromSnapshots() {
+        moorage(0, "snapshot create $V@t");
+        assertThat(s3.listObjectsV2Paginator(b -> b.bucket(volume)
+                                .prefix(".snapshot/")
+                                .delimiter("/")
+                                .maxKeys(1))
+                        .commonPrefixes())
+                .extracting(CommonPrefix::prefix)
+                .containsExactly(".snapshot/s/", ".snapshot/t/");
+        assertThat(s3.listObjectsV2Paginator(
+                                b -> b.bucket(volume).prefix(".snapshot/s/").maxKeys(2))
+                        .contents())
+                .extracting(S3Object::key)
+                .containsExactly(".snapshot/s/docs/a", ".snapshot/s/docs/large", ".snapshot/s/secret");
+        assertThat(get(".snapshot/s/docs/large")).isEqualTo(LARGE);
+        S3Fixture.volume(volume + "-other");
+        for (String target : List.of(volume, volume + "-other")) {
+            s3.copyObject(b -> b.sourceBucket(volume)
+                    .sourceKey(".snapshot/s/docs/a")
+                    .destinationBucket(target)
+                    .destinationKey("docs/a"));
+            assertThat(moorage(0, "cat " + target + ":docs/a")).isEqualTo("old");
+        }
+        String upload =
+                s3.createMultipartUpload(b -> b.bucket(volume).key("parts")).uploadId();
+        String etag = s3.uploadPartCopy(b -> b.sourceBucket(volume)
+                        .sourceKey(".snapshot/s/docs/large")
+                        .destinationBucket(volume)
+                        .destinationKey("parts")
+                        .uploadId(upload)
+                        .partNumber(1))
+                .copyPartResult()
+                .eTag();
+        s3.completeMultipartUpload(b -> b.bucket(volume)
+                .key("parts")
+                .uploadId(upload)
+                .multipartUpload(m ->
+                        m.parts(CompletedPart.builder().partNumber(1).eTag(etag).build())));
+        assertThat(get("parts")).isEqualTo(LARGE);
+    }
+
+    @Test
+    void writesToSnapshotsAreRefused() throws Exception {
+        assertThatThrownBy(() -> put(".snapshot/other/a", "x")).hasMessageContaining("read-only");
+        assertThatThrownBy(() -> s3.deleteObject(b -> b.bucket(volume).key(".snapshot/s/docs/a")))
+                .hasMessageContaining("read-only");
+        for (String method : List.of("PUT", "DELETE")) {
+            assertThat(rest(TestUsers.ADMIN, method, "/files/docs/a?snapshot=s"))
+                    .startsWith("400");
+            assertThat(rest(TestUsers.ADMIN, method, "/files/.snapshot/s/docs/a"))
+                    .startsWith("400");
+        }
+        assertThat(get("docs/a")).isEqualTo("new");
+    }
+
+    @Test
+    void storedKeysInTheReservedDirectoryStayReachable() {
+        moorage(0, "kv put $V:.snapshot/mine/a stored");
+        assertThat(get(".snapshot/mine/a")).isEqualTo("stored");
+        assertThat(moorage(0, "ls $V:.snapshot/").lines()).containsExactly("mine/", "s/");
+        moorage(0, "mv $V:.snapshot $V:rescued");
+        assertThat(get("rescued/mine/a")).isEqualTo("stored");
+    }
+
+    @Test
+    void grantsApplyWithinSnapshotsAndPoliciesOnlyDeny() throws Exception {
+        AccessKey user = S3Fixture.users()
+                .create(
+                        "snapshot-reader",
+                        ClusterRole.NONE,
+                        List.of(new AccessGrant(volume, "docs", AccessGrant.Access.READ_WRITE)));
+        s3.putBucketPolicy(b -> b.bucket(volume).policy("""
+                {"Version":"2012-10-17","Statement":[
+                {"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::$V/*"},
+                {"Effect":"Deny","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::$V/docs/large"}]}
+                """.replace("$V", volume)));
+        await().until(() -> rest(user, "GET", "/files/secret").equals("200 hidden"));
+        for (String path :
+                List.of("/files/.snapshot/s/docs/a", "/files/docs/?snapshot=s", "/difference?from=s&path=docs/")) {
+            assertThat(rest(user, "GET", path)).startsWith("200");
+        }
+        for (String path : List.of(
+                "/files/.snapshot/s/secret",
+                "/files/secret?snapshot=s",
+                "/files/.snapshot/s/",
+                "/files/.snapshot/s/docs/large",
+                "/difference?from=s")) {
+            assertThat(rest(user, "GET", path)).as(path).startsWith("403");
+        }
+        for (String path : List.of("/files/.snapshot/s/secret?op=copy&to=docs/b", "/snapshots", "/restore")) {
+            assertThat(rest(user, "POST", path)).as(path).startsWith("403");
+        }
+        assertThat(rest(user, "DELETE", "/snapshots/s")).startsWith("403");
+
+        assertThat(s3Status(user, "/.snapshot/s/docs/a")).isEqualTo(200);
+        assertThat(s3Status(user, "?prefix=.snapshot/s/docs/")).isEqualTo(200);
+        for (String path : List.of("/.snapshot/s/secret", "/.snapshot/s/docs/large", "?prefix=.snapshot/s/")) {
+            assertThat(s3Status(user, path)).as(path).isEqualTo(403);
+        }
+        Map<String, String> copy = Map.of("x-amz-copy-source", volume + "/.snapshot/s/secret");
+        assertThat(new SignedHttp(user, Duration.ZERO)
+                        .send("PUT", "/" + volume + "/docs/b", new byte[0], copy)
+                        .status())
+                .isEqualTo(403);
+        assertThat(s3Status(S3Fixture.bob(), "/secret")).isEqualTo(200);
+        assertThat(s3Status(S3Fixture.bob(), "/.snapshot/s/secret")).isEqualTo(404);
+    }
+
+    @Test
+    void snapshotOfAResourceIsReadByNameAndNotDeleted() {
+        CreatePin.Builder pin =
+                CreatePin.newBuilder().setName("snapshot/nightly/uid").setKind(PinKind.PIN_KIND_SNAPSHOT);
+        S3Fixture.client().calls().submit(store.volume(), Command.newBuilder().setCreatePin(pin), CallOptions.DEFAULT);
+        assertThat(get(".snapshot/nightly/docs/a")).isEqualTo("new");
+        assertThat(moorage(4, "snapshot rm $V@nightly")).contains("kubectl delete snapshot nightly");
+        assertThat(moorage(4, "snapshot create $V@nightly")).contains("already has a snapshot");
+        assertThat(moorage(2, "snapshot create $V@Nightly")).contains("lower-case");
+    }
+
+    @Test
+    void snapshotOfAllVolumesContinuesAfterAFailure() throws Exception {
+        S3Fixture.volume(volume + "-other");
+        moorage(0, "snapshot create $V@all");
+        String output = moorage(1, "snapshot create --all all --json");
+        assertThat(output).contains("no snapshot of " + volume + ":");
+        List<String> volumes = new ObjectMapper().readTree(output).path("items").findValuesAsText("volume");
+        // Other tests share these volumes.
+        for (String each : volumes) {
+            HTTP.send(
+                    S3Fixture.apiRequest("/storage/volumes/" + each + "/snapshots/all")
+                            .DELETE()
+                            .build(),
+                    HttpResponse.BodyHandlers.discarding());
+        }
+        assertThat(volumes).contains(volume + "-other");
+    }
+
+    private void put(String key, String content) {
+        s3.putObject(b -> b.bucket(volume).key(key), RequestBody.fromString(content));
+    }
+
+    private String get(String key) {
+        return s3.getObjectAsBytes(b -> b.bucket(volume).key(key)).asUtf8String();
+    }
+
+    private int s3Status(AccessKey user, String path) throws IOException {
+        return new SignedHttp(user, Duration.ZERO)
+                .send("GET", "/" + volume + path, new byte[0], Map.of())
+                .status();
+    }
+
+    /** Returns status and body. */
+    private String rest(AccessKey user, String method, String path) throws Exception {
+        HttpRequest request = S3Fixture.apiRequest("/storage/volumes/" + volume + path)
+                .setHeader("Authorization", TestUsers.basic(user))
+                .method(method, HttpRequest.BodyPublishers.noBody())
+                .build();
+        HttpResponse<String> response = HTTP.send(request, HttpResponse.BodyHandlers.ofString());
+        return response.statusCode() + " " + response.body();
+    }
+
+    /** Runs a command in which $V is the volume. Returns its output, followed by its messages. */
+    private String moorage(int exitCode, String command) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        ByteArrayOutputStream err = new ByteArrayOutputStream();
+        int actual = MoorageCommand.run(
+                new Console(InputStream.nullInputStream(), new PrintStream(out), new PrintStream(err), false),
+                Map.of(
+                        "MOORAGE_API",
+                        S3Fixture.api().toString(),
+                        "MOORAGE_CREDENTIALS",
+                        directory.resolve("key").toString(),
+                        "MOORAGE_DATA",
+                        directory.toString()),
+                command.replace("$V", volume).split(" "));
+        assertThat(actual).as("%s: %s", command, err).isEqualTo(exitCode);
+        return out.toString() + err;
+    }
+}
