@@ -57,11 +57,10 @@ public final class LocalCluster {
     private static final String CREDENTIALS = "credentials";
     private static final String CURL_CONFIG = "curlrc";
     private static final String CA = "ca.crt";
-    /** The password of backups, which `moorage backup` writes. */
+    /** The password of backups, which `moorage backup` writes. It is not deleted with the cluster, because the backups outlive that. */
     public static final String BACKUP_KEY = "backup.key";
 
     private static final Set<String> ENTRIES = Set.of(
-            BACKUP_KEY,
             ClusterFile.NAME,
             LOCK,
             Kubeconfig.FILE,
@@ -73,7 +72,8 @@ public final class LocalCluster {
             "data",
             "kubernetes");
     private static final String NODE_PREFIX = NAME + "-node-";
-    private static final String FIRST_API_SERVER = NAME + "-api-0";
+    private static final String API_PREFIX = NAME + "-api-";
+    private static final String FIRST_API_SERVER = API_PREFIX + 0;
     private static final int SUPERVISOR_HEAP_MIB = 256;
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration KILLED_TIMEOUT = Duration.ofSeconds(30);
@@ -111,7 +111,7 @@ public final class LocalCluster {
         return Files.exists(directory.resolve(ClusterFile.NAME));
     }
 
-    /** @throws Failure unless the directory is missing, empty, or a cluster's */
+    /** @throws Failure unless the directory is missing, empty except for the key of backups, or a cluster's */
     public static void checkUsable(Path directory) throws IOException {
         if (Files.exists(directory) && !Files.isDirectory(directory)) {
             throw Failure.usage(directory + " is not a directory; name another one with --data");
@@ -120,8 +120,8 @@ public final class LocalCluster {
             return;
         }
         try (var entries = Files.list(directory)) {
-            Optional<Path> foreign = entries.filter(
-                            entry -> !entry.getFileName().toString().equals(LOCK))
+            Optional<Path> foreign = entries.filter(entry -> !Set.of(LOCK, BACKUP_KEY)
+                            .contains(entry.getFileName().toString()))
                     .findFirst();
             if (foreign.isPresent()) {
                 throw Failure.of(
@@ -180,12 +180,25 @@ public final class LocalCluster {
     }
 
     public String apiUrl() {
-        return (file.tls() ? "https" : "http") + "://127.0.0.1:" + file.apiPort();
+        return url("127.0.0.1:" + file.apiPort());
+    }
+
+    private String url(String address) {
+        return (file.tls() ? "https://" : "http://") + address;
     }
 
     /** The REST API with the credentials of the user admin, if they exist already. */
     public Endpoint api() throws IOException {
-        Endpoint api = Endpoint.of(apiUrl()).withRemedy("`moorage up` creates them");
+        return endpoint(apiUrl());
+    }
+
+    /** Like {@link #api()}, at any API server that has been started. */
+    public Endpoint api(ManagedProcess server) throws IOException {
+        return endpoint(url(address(server)));
+    }
+
+    private Endpoint endpoint(String url) throws IOException {
+        Endpoint api = Endpoint.of(url).withRemedy("`moorage up` creates them");
         if (file.tls() && Files.exists(directory.resolve(CA))) {
             api = api.trusting(Files.readString(directory.resolve(CA)));
         }
@@ -236,6 +249,11 @@ public final class LocalCluster {
     /** The StorageCluster's first API server. */
     public ManagedProcess apiServer() {
         return managed(FIRST_API_SERVER);
+    }
+
+    /** An API server by its ordinal, whether it was started or not. */
+    public ManagedProcess apiServer(int ordinal) {
+        return managed(API_PREFIX + ordinal);
     }
 
     /** Returns the StorageCluster's storage nodes by ordinal; before the first start those that will be started. */
