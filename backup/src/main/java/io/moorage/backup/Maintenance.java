@@ -21,6 +21,10 @@ import java.util.function.Consumer;
  * expired backup may have the last good version of a file. For one use, after which the repository is to be closed.
  */
 public final class Maintenance {
+    /** Missing packs are dropped from the index, and pruning deletes packs that the index does not list. */
+    private static final String REINDEX_REMEDY =
+            ". If you put missing files back into the repository, run 'restic repair index' before any 'restic forget'";
+
     private final Repository repository;
     private final PackMaintenance packs;
 
@@ -38,10 +42,17 @@ public final class Maintenance {
      * @param verifyDays within so many days all data is read once
      * @return a summary for people
      * @throws RepositoryException if data is missing or damaged
+     * @throws IOException if object locks cannot be extended; the other work is done first
      */
     public String run(Set<StoredBackup> expired, Instant previous, Instant now, int verifyDays) throws IOException {
         Rotation rotation = rotation(previous, now);
-        Optional<Integer> lockDays = packs.extendObjectLocks(now, rotation);
+        Optional<Integer> lockDays = Optional.empty();
+        IOException lockFailure = null;
+        try {
+            lockDays = packs.extendObjectLocks(now, rotation);
+        } catch (IOException e) {
+            lockFailure = e;
+        }
         int damagedPacks = packs.verify(pack -> rotation.isDue(pack, verifyDays));
         List<StoredBackup> kept = repository.backups().stream()
                 .filter(backup -> !expired.contains(backup))
@@ -50,12 +61,16 @@ public final class Maintenance {
         if (damage.isPresent()) {
             packs.dropDamaged();
             throw new DamagedBackupException(damage.get()
-                    + ". No backup was deleted. The next backup stores lost data again if the volume still has it");
+                    + ". No backup was deleted. The next backup stores lost data again if the volume still has it"
+                    + (lockFailure == null ? "" : ". Object locks were not extended: " + lockFailure.getMessage()));
         }
         for (StoredBackup backup : expired) {
             repository.deleteBackup(backup);
         }
         packs.removeUnmarked();
+        if (lockFailure != null) {
+            throw lockFailure;
+        }
         return "kept " + kept.size() + " backups and deleted " + expired.size()
                 + (damagedPacks == 0 ? "" : "; replaced " + damagedPacks + " damaged packs without loss")
                 + lockDays.map(days -> "; extended the object locks of " + days + " days")
@@ -109,15 +124,16 @@ public final class Maintenance {
         return Optional.of(repository.damagedMetadata().map(text -> text + "; ").orElse("")
                 + (report.isEmpty()
                         ? "a backup that Moorage did not make is damaged; run 'restic check'"
-                        : "these files cannot be restored: " + report));
+                        : "these files cannot be restored: " + report)
+                + REINDEX_REMEDY);
     }
 
-    /** Returns false if a blob below the tree is missing. Skips trees that are marked already. */
+    /** Returns false if a blob below the tree is missing. Skips trees that were walked already. */
     private boolean mark(String tree) throws IOException {
         if (!repository.contains(tree)) {
             return false;
         }
-        if (!packs.mark(tree)) {
+        if (!packs.markTree(tree)) {
             return true;
         }
         boolean isComplete = true;

@@ -28,6 +28,8 @@ final class BlobIndex {
     private int[] places = new int[FIELDS * 1024];
     /** Places of marked blobs. Valid until a blob is added. */
     private final BitSet marked = new BitSet();
+    /** Places of walked trees. A mark does not imply this: a file with the same bytes as a tree shares its blob. */
+    private final BitSet walked = new BitSet();
 
     private int size;
     private final List<String> packs = new ArrayList<>();
@@ -79,10 +81,15 @@ final class BlobIndex {
         return find(blob).filter(place -> place.pack().equals(pack)).isPresent();
     }
 
-    /** @return whether the blob was not marked before */
-    synchronized boolean mark(String blob) {
+    synchronized void mark(String blob) {
+        marked.set(slot(blob));
+    }
+
+    /** Marks a blob, and returns whether it was not marked as a tree before. */
+    synchronized boolean markTree(String blob) {
         int slot = slot(blob);
-        boolean isNew = !marked.get(slot);
+        boolean isNew = !walked.get(slot);
+        walked.set(slot);
         marked.set(slot);
         return isNew;
     }

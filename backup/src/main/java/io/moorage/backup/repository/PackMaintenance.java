@@ -110,9 +110,14 @@ public final class PackMaintenance {
         }
     }
 
-    /** Marks a blob that the repository contains as needed, and returns whether it was not marked before. */
-    public boolean mark(String blob) {
-        return index.mark(blob);
+    /** Marks a blob that the repository contains as needed. */
+    public void mark(String blob) {
+        index.mark(blob);
+    }
+
+    /** Marks a tree as needed. Returns true at the first call for this tree; the caller must then mark the blobs below it. */
+    public boolean markTree(String tree) {
+        return index.markTree(tree);
     }
 
     /**

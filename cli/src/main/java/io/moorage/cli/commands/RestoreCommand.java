@@ -99,7 +99,7 @@ public final class RestoreCommand extends CliCommand {
         } else {
             LocalClusterClient cluster = new LocalClusterClient(session.cluster());
             fitVolumes(plan.volumes(), cluster);
-            List<String> created = create(resources, cluster);
+            List<String> created = create(resources, cluster, problems);
             if (!dryRun) {
                 for (PlannedResource each : plan.volumes()) {
                     new Steps(session)
@@ -188,14 +188,17 @@ public final class RestoreCommand extends CliCommand {
         }
     }
 
-    /** Creates the resources that do not exist, unless this is a dry run, and returns them as KIND/NAME. */
-    private List<String> create(List<PlannedResource> resources, LocalClusterClient cluster) throws IOException {
+    /** Creates the resources that do not exist, unless this is a dry run, and returns them as KIND/NAME. Adds conflicts to the problems. */
+    private List<String> create(List<PlannedResource> resources, LocalClusterClient cluster, List<String> problems)
+            throws IOException {
         if (!dryRun) {
             cluster.apply(options.secret(session, "restore"));
         }
         List<String> created = new ArrayList<>();
         for (PlannedResource each : resources) {
-            if (cluster.find(each.resource()).isPresent()) {
+            Optional<JsonNode> existing = cluster.find(each.resource());
+            if (existing.isPresent()) {
+                each.conflictWith(existing.get()).ifPresent(problems::add);
                 session.info(each.kind() + " " + each.name() + " exists and stays as it is");
                 continue;
             }

@@ -13,10 +13,13 @@ import io.moorage.cli.Units;
 import io.moorage.crds.Moorage;
 import io.moorage.protocol.ByteSize;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Turns the resources that are saved in backups into those that restore them in another cluster. Changes nothing itself. */
 final class RestorePlan {
@@ -31,6 +34,26 @@ final class RestorePlan {
 
         String name() {
             return resource.at("/metadata/name").asText();
+        }
+
+        /** Describes the problem if the existing resource of this name lacks saved keys for SSE-S3. */
+        Optional<String> conflictWith(JsonNode existing) {
+            if (keyLines(existing).containsAll(keyLines(resource))) {
+                return Optional.empty();
+            }
+            return Optional.of(
+                    "Secret " + name() + " lacks keys of the backup, so objects with SSE-S3 cannot be decrypted."
+                            + " Append the saved keys, which --manifests prints, and restart the API servers."
+                            + " If two keys have the same name, restore into a cluster without this Secret instead");
+        }
+
+        private static List<String> keyLines(JsonNode secret) {
+            byte[] keys = Base64.getMimeDecoder().decode(secret.at("/data/keys").asText());
+            return new String(keys, StandardCharsets.UTF_8)
+                    .lines()
+                    .map(String::strip)
+                    .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                    .toList();
         }
 
         @Override

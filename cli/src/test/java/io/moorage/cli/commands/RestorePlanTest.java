@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.backup.repository.TargetLocation;
 import io.moorage.cli.commands.RestorePlan.PlannedResource;
 import io.moorage.testkit.InProcessCluster;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -28,6 +30,21 @@ class RestorePlanTest {
             ---
             {kind: Secret, metadata: {name: old-s3-encryption}}
             """;
+
+    @Test
+    void anExistingSecretMustHaveAllSavedKeys() {
+        PlannedResource saved = new PlannedResource(secret("first AAAA\n"), "");
+        assertThat(saved.conflictWith(secret("second BBBB\nfirst AAAA"))).isEmpty();
+        assertThat(saved.conflictWith(secret("first BBBB\n")).orElseThrow())
+                .contains("new-s3-encryption")
+                .doesNotContain("AAAA", "BBBB");
+    }
+
+    private static ObjectNode secret(String keys) {
+        ObjectNode secret = RestorePlan.resource("Secret", "new-s3-encryption");
+        secret.putObject("data").put("keys", keys.getBytes(StandardCharsets.UTF_8));
+        return secret;
+    }
 
     @Test
     void savedResourcesAreAdaptedToTheNewCluster(@TempDir Path directory) throws Exception {

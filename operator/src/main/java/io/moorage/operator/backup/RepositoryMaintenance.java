@@ -61,7 +61,7 @@ final class RepositoryMaintenance {
                 report(schedule, status, task.get());
                 cancel(schedule);
             }
-        } else if (status.lastSuccessfulTime() != null) {
+        } else if (status.lastScheduleTime() != null) {
             Instant previous = Instant.parse(
                     status.lastMaintenanceTime() == null
                             ? schedule.getMetadata().getCreationTimestamp()
@@ -69,7 +69,7 @@ final class RepositoryMaintenance {
             // The difference is negative after the clock was set back.
             long days = Math.abs(
                     ChronoUnit.DAYS.between(previous.truncatedTo(ChronoUnit.DAYS), now.truncatedTo(ChronoUnit.DAYS)));
-            boolean isIdle = status.lastSuccessfulTime().equals(status.lastScheduleTime());
+            boolean isIdle = status.lastScheduleTime().equals(status.lastSuccessfulTime());
             if (days >= (isIdle ? 1 : MAX_POSTPONED_DAYS)) {
                 startByUid.put(uid, now);
                 tasks.start(uid, summary -> summary.accept(run(schedule, previous, now)));

@@ -200,10 +200,11 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
 
     private static boolean isComplete(List<Backup> run) {
         String size = Integer.toString(run.size());
+        // Backups that an earlier build created lack RUN_SIZE.
         return run.stream().allMatch(ScheduledBackupReconciler::isComplete)
                 && run.stream()
                         .anyMatch(backup ->
-                                size.equals(CustomResources.annotations(backup).get(RUN_SIZE)));
+                                size.equals(CustomResources.annotations(backup).getOrDefault(RUN_SIZE, size)));
     }
 
     private static boolean isComplete(Backup backup) {
