@@ -207,7 +207,7 @@ spec:
                 - keySecretRef
                 type: object
               historyWindow:
-                description: "How long every earlier state of the volume can be read and restored. Replaced and deleted data keeps its space for that long, and does not count towards size. The data of a deleted Volume also stays at least that long. If omitted, only snapshots keep earlier states. Must be a duration from 0s to 8760h, such as 24h."
+                description: "How long every earlier state of the volume can be read and restored. Replaced and deleted data keeps its space for that long, and does not count towards size. The data of a deleted Volume also stays at least that long. If omitted, the volume keeps the window that it has; a new volume has none. 0s closes the window and discards its history. Must be a duration from 0s to 8760h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -975,7 +975,7 @@ spec:
                 - keySecretRef
                 type: object
               historyWindow:
-                description: "How long every earlier state of the volume can be read and restored. Replaced and deleted data keeps its space for that long, and does not count towards size. The data of a deleted Volume also stays at least that long. If omitted, only snapshots keep earlier states. Must be a duration from 0s to 8760h, such as 24h."
+                description: "How long every earlier state of the volume can be read and restored. Replaced and deleted data keeps its space for that long, and does not count towards size. The data of a deleted Volume also stays at least that long. If omitted, the volume keeps the window that it has; a new volume has none. 0s closes the window and discards its history. Must be a duration from 0s to 8760h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:

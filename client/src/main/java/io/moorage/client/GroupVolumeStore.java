@@ -27,6 +27,7 @@ import io.moorage.protocol.v1.ListRequest;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ListVersionsRequest;
 import io.moorage.protocol.v1.ListVersionsResponse;
+import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.MakeDirectory;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
@@ -74,7 +75,7 @@ record GroupVolumeStore(
 
     @Override
     public VolumeHistory history() {
-        return new VolumeHistory(this, calls);
+        return new VolumeHistory(this, calls, pins);
     }
 
     @Override
@@ -159,7 +160,9 @@ record GroupVolumeStore(
         Optional<ByteString> content = response.hasContent() ? Optional.of(response.getContent()) : Optional.empty();
         Runnable release = () -> {};
         CallOptions asOf = call;
-        if (entry.getSize() > PIN_ABOVE_BYTES && call.asOfVersion() == 0) {
+        if (entry.getSize() > PIN_ABOVE_BYTES && call.asOfVersion() != 0) {
+            release = tryPinState(call);
+        } else if (entry.getSize() > PIN_ABOVE_BYTES) {
             try {
                 PinManager.Pinned pinned = pins.pin(volume, key, version, showsHidden, call);
                 entry = pinned.pin().getEntry();
@@ -182,6 +185,28 @@ record GroupVolumeStore(
         CallOptions again = asOf;
         return Optional.of(new ContentReader(
                 volume, entry, content, directory, channels, () -> locate(key, opened, version, again), release));
+    }
+
+    /** Pins the earlier state that a call reads if the volume has a history window. Returns the action that releases it. */
+    private Runnable tryPinState(CallOptions call) {
+        try {
+            // A window implies store format 5. In an older format the pin would be retried until the deadline.
+            if (hasHistoryWindow(call)) {
+                return pins.pinState(volume, call.asOfVersion(), call).release();
+            }
+        } catch (MoorageException e) {
+            if (e.code() == ErrorCode.ERROR_CODE_COMPACTED) {
+                throw e;
+            }
+            // Snapshots and backups must stay readable when nothing can be written.
+        }
+        return () -> {};
+    }
+
+    private boolean hasHistoryWindow(CallOptions call) {
+        ListVolumesRequest.Builder request = ListVolumesRequest.newBuilder().setId(volume.id());
+        return calls.listVolumes(volume.group(), request, effective(call.withAsOfVersion(0))).getVolumesList().stream()
+                .anyMatch(each -> each.hasHistoryHorizon());
     }
 
     /**

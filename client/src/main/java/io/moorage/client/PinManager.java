@@ -35,7 +35,7 @@ final class PinManager implements AutoCloseable {
         renewals.setRemoveOnCancelPolicy(true);
     }
 
-    /** A pin with the pinned entry. @param release ends it, without waiting for the group */
+    /** A pin with the pinned entry, if any. @param release ends it, without waiting for the group */
     record Pinned(PinResult pin, Runnable release) {}
 
     /**
@@ -45,17 +45,27 @@ final class PinManager implements AutoCloseable {
      * @throws MoorageException NOT_FOUND if there is no such key or version
      */
     Pinned pin(VolumeRef volume, String key, VersionSelector version, boolean hidden, CallOptions options) {
+        return create(volume, CreatePin.newBuilder().setKey(key).setKeyVersion(version), hidden, options);
+    }
+
+    /**
+     * Pins an earlier state, so that it outlasts its snapshot or the history window. Needs store format 5.
+     *
+     * @throws MoorageException COMPACTED if the state is not retained
+     */
+    Pinned pinState(VolumeRef volume, long version, CallOptions options) {
+        return create(volume, CreatePin.newBuilder().setAsOfVersion(version), false, options.withAsOfVersion(0));
+    }
+
+    private Pinned create(VolumeRef volume, CreatePin.Builder create, boolean hidden, CallOptions options) {
         String name = "reader-" + UUID.randomUUID();
         PinResult pin = calls.submit(
                         volume,
                         Command.newBuilder()
                                 .setHidden(hidden)
-                                .setCreatePin(CreatePin.newBuilder()
-                                        .setName(name)
+                                .setCreatePin(create.setName(name)
                                         .setKind(PinKind.PIN_KIND_READER)
-                                        .setTtlMs(TTL.toMillis())
-                                        .setKey(key)
-                                        .setKeyVersion(version)),
+                                        .setTtlMs(TTL.toMillis())),
                         options)
                 .getPin();
         ScheduledFuture<?> renewal = renewals.scheduleWithFixedDelay(

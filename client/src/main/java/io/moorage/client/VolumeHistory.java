@@ -56,11 +56,13 @@ public final class VolumeHistory {
     private final VolumeStore store;
     private final VolumeRef volume;
     private final GroupCalls calls;
+    private final PinManager pins;
 
-    VolumeHistory(VolumeStore store, GroupCalls calls) {
+    VolumeHistory(VolumeStore store, GroupCalls calls, PinManager pins) {
         this.store = store;
         this.volume = store.volume();
         this.calls = calls;
+        this.pins = pins;
     }
 
     /** Lists the snapshots, oldest first. */
@@ -191,6 +193,19 @@ public final class VolumeHistory {
                     "path '" + options.path + "' does not exist in that state of volume '" + volume.name()
                             + "'; choose another state, or end the path with '/' if it is a directory");
         }
+        if (!options.inSteps) {
+            return runSteps(options, call);
+        }
+        // Otherwise the state could leave the history window between two steps, with the volume half restored.
+        PinManager.Pinned pinned = pins.pinState(volume, options.version, call);
+        try {
+            return runSteps(options, call);
+        } finally {
+            pinned.release().run();
+        }
+    }
+
+    private RestoreResult runSteps(RestoreOptions options, CallOptions call) {
         RestoreState.Builder command = RestoreState.newBuilder()
                 .setVersion(options.version)
                 .setPath(options.path)

@@ -106,7 +106,7 @@ public record VolumeSpec(
         Tiering tiering,
 
         @JsonPropertyDescription(
-                "How long every earlier state of the volume can be read and restored. Replaced and deleted data keeps its space for that long, and does not count towards size. The data of a deleted Volume also stays at least that long. If omitted, only snapshots keep earlier states.")
+                "How long every earlier state of the volume can be read and restored. Replaced and deleted data keeps its space for that long, and does not count towards size. The data of a deleted Volume also stays at least that long. If omitted, the volume keeps the window that it has; a new volume has none. 0s closes the window and discards its history.")
         @Size(max = 32)
         @ValidationRule(
                 value = ValidationRules.IS_DURATION

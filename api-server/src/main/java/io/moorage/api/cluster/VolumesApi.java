@@ -132,6 +132,10 @@ public final class VolumesApi {
     private void update(HttpExchange exchange, UpdateBody body) throws IOException {
         String name = exchange.pathParam("volume");
         exchange.authorizer().checkManages(name);
+        if (body.historyWindowSeconds() != null) {
+            // The cluster role Operator is not enough, because a shorter window discards history.
+            exchange.authorizer().check(Permission.MANAGE, Scope.below(name, ""));
+        }
         VolumeChange change = plane.updateVolume(
                 name,
                 new VolumeUpdate(

@@ -30,6 +30,10 @@ public final class HistoryApi {
         String volume = exchange.pathParam("volume");
         String path = exchange.query("path");
         check(exchange, volume, path, Permission.LIST);
+        if (!path.isEmpty() && !path.endsWith("/")) {
+            // Statements about listing do not apply to a single key. Its difference reveals as much as HEAD does.
+            check(exchange, volume, path, Permission.READ);
+        }
         StateSelector states = new StateSelector(volumes, exchange, volume);
         String to = exchange.query("to");
         DifferenceQuery query = DifferenceQuery.newBuilder()

@@ -3,6 +3,7 @@ package io.moorage.api.history;
 import com.google.protobuf.ByteString;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.CallOptions;
+import io.moorage.client.VersionedStore.VersionListing;
 import io.moorage.client.VolumeHistory.NamedSnapshot;
 import io.moorage.client.VolumeStore;
 import io.moorage.protocol.v1.Entry;
@@ -18,7 +19,7 @@ import java.util.stream.Stream;
  * snapshot, so that grants and policies on prefixes apply as in the present state.
  *
  * <p>No file or object can be created below {@code .snapshot/}. A volume may have such keys from an earlier release or from the key-value
- * API. They can be read and deleted unless a snapshot has the name of their directory.
+ * API. They can be read and deleted. While {@code .snapshot/NAME/} has stored keys or versions, it does not show the snapshot NAME.
  *
  * @param root {@code .snapshot/NAME/}
  * @param key the rest of the path
@@ -51,10 +52,17 @@ public record SnapshotPath(String root, String key, CallOptions call) {
         }
         String name = path.substring(DIRECTORY.length(), rootLength(path) - 1);
         Optional<NamedSnapshot> snapshot = store.get().history().findSnapshot(name, call);
-        if (snapshot.isPresent()) {
-            authorizer.requireGrants();
+        if (snapshot.isEmpty() || hasStoredVersions(store.get(), DIRECTORY + name + "/", call)) {
+            return Optional.empty();
         }
+        authorizer.requireGrants();
         return snapshot.map(found -> of(path, call.withAsOfVersion(found.pin().getVersion())));
+    }
+
+    /** Whether a current entry, a noncurrent version or a delete marker is stored below a root. */
+    private static boolean hasStoredVersions(VolumeStore store, String root, CallOptions call) {
+        VersionListing first = new VersionListing(root, "", "", 0, 1);
+        return store.versions().listVersions(first, call).getVersionsCount() > 0;
     }
 
     /** Splits a path that {@link #resolve} has resolved to these call options. */

@@ -7,7 +7,9 @@ import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.users.Users.User;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Decides what the sender of one request may do, for every front end. Whatever no rule allows is denied. The rules, in this order:
@@ -75,6 +77,19 @@ public final class Authorizer {
                 Principal principal, Supplier<Map<String, String>> conditions, String action, Scope scope);
     }
 
+    /** For each IAM action that reads the present state, the action that reads versions. */
+    private static final Map<String, String> VERSION_ACTIONS = Map.of(
+            "s3:GetObject",
+            "s3:GetObjectVersion",
+            "s3:GetObjectAcl",
+            "s3:GetObjectVersionAcl",
+            "s3:GetObjectAttributes",
+            "s3:GetObjectVersionAttributes",
+            "s3:GetObjectTagging",
+            "s3:GetObjectVersionTagging",
+            "s3:ListBucket",
+            "s3:ListBucketVersions");
+
     private final Principal principal;
     private final Supplier<Map<String, String>> conditions;
     private final Policies policies;
@@ -121,8 +136,20 @@ public final class Authorizer {
         needsGrants = true;
     }
 
-    private boolean isBinding(Decision ofPolicy) {
-        return !needsGrants || !ofPolicy.allowed();
+    /**
+     * Returns the decision of a policy that binds this request. For an earlier state that is only a denial, either of the action or of
+     * its counterpart for versions.
+     *
+     * @param policy decides about one IAM action
+     */
+    public Optional<Decision> askPolicy(String action, Function<String, Optional<Decision>> policy) {
+        if (!needsGrants) {
+            return policy.apply(action);
+        }
+        return Stream.concat(Stream.of(action), Stream.ofNullable(VERSION_ACTIONS.get(action)))
+                .flatMap(each -> policy.apply(each).stream())
+                .filter(decision -> !decision.allowed())
+                .findFirst();
     }
 
     /** Decides about entries of a volume. */
@@ -133,16 +160,13 @@ public final class Authorizer {
     private Decision evaluate(Permission permission, Scope scope) {
         return Optional.of(permission.action())
                 .filter(action -> !action.isEmpty())
-                .flatMap(action -> policies.decide(principal, conditions, action, scope))
-                .filter(this::isBinding)
+                .flatMap(action -> askPolicy(action, each -> policies.decide(principal, conditions, each, scope)))
                 .orElseGet(() -> byRoleOrGrant(permission.access(), scope));
     }
 
-    /** Like {@link #decide(Permission, Scope)}, for a front end that has evaluated the policy of the volume itself. */
+    /** Like {@link #decide(Permission, Scope)}, for a front end that has called {@link #askPolicy} itself. */
     public Decision decide(Permission permission, Scope scope, Optional<Decision> policy) {
-        return remember(
-                policy.filter(this::isBinding).orElseGet(() -> byRoleOrGrant(permission.access(), scope)),
-                scope.toString());
+        return remember(policy.orElseGet(() -> byRoleOrGrant(permission.access(), scope)), scope.toString());
     }
 
     private Decision byRoleOrGrant(Access needed, Scope scope) {

@@ -11,6 +11,7 @@ import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.cli.Console;
 import io.moorage.cli.MoorageCommand;
 import io.moorage.client.CallOptions;
+import io.moorage.client.EntryReader;
 import io.moorage.client.VolumeStore;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
@@ -121,7 +122,25 @@ class SnapshotsTest {
     }
 
     @Test
-    void historyWindowKeepsEveryMoment() {
+    void largeDownloadPinsItsState() throws Exception {
+        moorage(0, "volume set $V --history-window 1h");
+        put("huge", "x".repeat(33 << 20));
+        long version =
+                store.history().createSnapshot("t", CallOptions.DEFAULT).pin().getVersion();
+        CallOptions asOf = CallOptions.DEFAULT.withAsOfVersion(version);
+        put("huge", "replaced");
+        try (EntryReader reader = store.open("huge", asOf).orElseThrow()) {
+            store.history().deleteSnapshot("t", CallOptions.DEFAULT);
+            moorage(0, "volume set $V --history-window 0");
+            assertThat(store.stat("huge", asOf).orElseThrow().getVersion())
+                    .isEqualTo(reader.entry().getVersion());
+        }
+        await().untilAsserted(() ->
+                assertThatThrownBy(() -> store.stat("huge", asOf)).hasMessageContaining("no snapshot or pin keeps"));
+    }
+
+    @Test
+    void historyWindowKeepsEveryMoment() throws Exception {
         assertThat(moorage(3, "cat $V@-0s:docs/a")).contains("no history window");
         moorage(0, "volume set $V --history-window 90m");
         assertThat(S3Fixture.resource(volume).get().getSpec().historyWindow()).isEqualTo("1h30m");
@@ -133,6 +152,12 @@ class SnapshotsTest {
         assertThat(moorage(2, "ls $V@2999-01-01T00:00Z")).contains("in the future");
         moorage(0, "snapshot restore $V@" + moment);
         assertThat(get("docs/added")).isEqualTo("added");
+
+        AccessKey operator = S3Fixture.users().create("window-operator", ClusterRole.OPERATOR, List.of());
+        assertThat(rest(operator, "PATCH", "", "{\"historyWindowSeconds\":0}")).startsWith("403");
+        assertThat(rest(operator, "PATCH", "", "{}")).startsWith("200");
+        moorage(0, "volume set $V --history-window 0");
+        assertThat(S3Fixture.resource(volume).get().getSpec().historyWindow()).isEqualTo("0s");
     }
 
     @Test
@@ -198,6 +223,20 @@ class SnapshotsTest {
         assertThat(moorage(0, "ls $V:.snapshot/").lines()).containsExactly("mine/", "s/");
         moorage(0, "mv $V:.snapshot $V:rescued");
         assertThat(get("rescued/mine/a")).isEqualTo("stored");
+
+        String key = ".snapshot/s/docs/a";
+        moorage(0, "kv put $V:" + key + " stored");
+        assertThat(get(key)).isEqualTo("stored");
+        assertThat(moorage(0, "cat $V:" + key + " $V@s:docs/a")).isEqualTo("storedold");
+        s3.putBucketVersioning(b -> b.bucket(volume).versioningConfiguration(v -> v.status("Enabled")));
+        String marker = s3.deleteObject(b -> b.bucket(volume).key(key)).versionId();
+        assertThat(s3.getObjectAsBytes(b -> b.bucket(volume).key(key).versionId("null"))
+                        .asUtf8String())
+                .isEqualTo("stored");
+        for (String version : List.of("null", marker)) {
+            s3.deleteObject(b -> b.bucket(volume).key(key).versionId(version));
+        }
+        assertThat(get(key)).isEqualTo("old");
     }
 
     @Test
@@ -245,6 +284,39 @@ class SnapshotsTest {
     }
 
     @Test
+    void denyingVersionsDeniesEarlierStates() throws Exception {
+        AccessKey user = S3Fixture.users()
+                .create(
+                        "version-reader",
+                        ClusterRole.NONE,
+                        List.of(new AccessGrant(volume, "docs", AccessGrant.Access.READ_WRITE)));
+        s3.putBucketPolicy(b -> b.bucket(volume).policy("""
+                {"Version":"2012-10-17","Statement":[
+                {"Effect":"Deny","Principal":"*","Action":"s3:GetObjectVersion","Resource":"arn:aws:s3:::$V/docs/a"},
+                {"Effect":"Deny","Principal":"*","Action":"s3:ListBucketVersions","Resource":"arn:aws:s3:::$V"}]}
+                """.replace("$V", volume)));
+        await().until(() -> rest(user, "GET", "/files/docs/a?snapshot=s").startsWith("403"));
+        for (String path : List.of(
+                "/files/.snapshot/s/docs/a",
+                "/files/docs/?snapshot=s",
+                "/difference?from=s&path=docs/",
+                "/difference?from=s&path=docs/a")) {
+            assertThat(rest(user, "GET", path)).as(path).startsWith("403");
+        }
+        for (String path : List.of("/.snapshot/s/docs/a", "?prefix=.snapshot/s/docs/")) {
+            assertThat(s3Status(user, path)).as(path).isEqualTo(403);
+        }
+        for (String path : List.of("/docs/a", "?prefix=docs/", "/.snapshot/s/docs/large")) {
+            assertThat(s3Status(user, path)).as(path).isEqualTo(200);
+        }
+        Map<String, String> copy = Map.of("x-amz-copy-source", volume + "/.snapshot/s/docs/a");
+        assertThat(new SignedHttp(user, Duration.ZERO)
+                        .send("PUT", "/" + volume + "/docs/b", new byte[0], copy)
+                        .status())
+                .isEqualTo(403);
+    }
+
+    @Test
     void snapshotOfAResourceIsReadByNameAndNotDeleted() {
         CreatePin.Builder pin =
                 CreatePin.newBuilder().setName("snapshot/nightly/uid").setKind(PinKind.PIN_KIND_SNAPSHOT);
@@ -289,9 +361,14 @@ class SnapshotsTest {
 
     /** Returns status and body. */
     private String rest(AccessKey user, String method, String path) throws Exception {
+        return rest(user, method, path, "");
+    }
+
+    private String rest(AccessKey user, String method, String path, String json) throws Exception {
         HttpRequest request = S3Fixture.apiRequest("/storage/volumes/" + volume + path)
                 .setHeader("Authorization", TestUsers.basic(user))
-                .method(method, HttpRequest.BodyPublishers.noBody())
+                .setHeader("Content-Type", "application/json")
+                .method(method, HttpRequest.BodyPublishers.ofString(json))
                 .build();
         HttpResponse<String> response = HTTP.send(request, HttpResponse.BodyHandlers.ofString());
         return response.statusCode() + " " + response.body();

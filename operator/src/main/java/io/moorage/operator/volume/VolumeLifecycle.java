@@ -386,7 +386,10 @@ final class VolumeLifecycle {
                             case SUSPENDED -> VersioningState.VERSIONING_STATE_SUSPENDED;
                         });
         String window = volume.getSpec().historyWindow();
-        spec.setHistoryWindowMs(window == null ? 0 : GoDuration.parse(window).toMillis());
+        // A Volume that brings back a deleted one may lack the field, and must not discard its history.
+        if (window != null) {
+            spec.setHistoryWindowMs(GoDuration.parse(window).toMillis());
+        }
         spec.setDedicated(volume.getSpec().isolation() == Isolation.DEDICATED);
         if (volume.getSpec().replicas() <= cluster.getSpec().nodes()) {
             spec.setReplicas(volume.getSpec().replicas());

@@ -178,6 +178,14 @@ class VolumeReconcilerTest {
         ready("v", spec -> spec.historyWindow("1h30m"));
         assertThat(nodes.named(group, "v").orElseThrow().getSpec().getHistoryWindowMs())
                 .isEqualTo(5_400_000);
+        edit("v", spec -> spec.historyWindow(null).maxEntries(7L));
+        await().atMost(PATIENCE)
+                .until(() -> nodes.named(group, "v").orElseThrow().getSpec().getQuotaEntries() == 7);
+        assertThat(nodes.named(group, "v").orElseThrow().getSpec().getHistoryWindowMs())
+                .isEqualTo(5_400_000);
+        edit("v", spec -> spec.historyWindow("0s"));
+        await().atMost(PATIENCE)
+                .until(() -> nodes.named(group, "v").orElseThrow().getSpec().getHistoryWindowMs() == 0);
     }
 
     @Test

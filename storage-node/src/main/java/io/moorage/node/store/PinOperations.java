@@ -36,7 +36,11 @@ final class PinOperations {
     }
 
     PinResult create(VolumeState volume, CreatePin create) {
-        return create(volume, create, context.version);
+        if (create.getAsOfVersion() == 0) {
+            return create(volume, create, context.version);
+        }
+        context.requireEarlierState(volume, create.getAsOfVersion());
+        return create(volume, create, create.getAsOfVersion());
     }
 
     /** Creates a snapshot of the state before the present command, which must not have changed anything yet. */
@@ -67,12 +71,16 @@ final class PinOperations {
             result.setEntry(ExtentReferences.locate(context.transaction, volume.id, entry).toBuilder()
                     .setKey(create.getKey()));
         }
+        // The additions since an earlier state are complete only if they have been tracked all along.
+        boolean tracksAdditions = create.getAsOfVersion() != 0
+                ? volume.retained(context.leaseMs).tracksAdditionsOfAny(version, version + 1)
+                : context.format() >= 5 && create.getKind() != PinKind.PIN_KIND_READER;
         Pin.Builder pin = Pin.newBuilder()
                 .setName(create.getName())
                 .setKind(create.getKind())
                 .setVolumeId(volume.id)
                 .setVersion(version)
-                .setTracksAdditions(context.format() >= 5 && create.getKind() != PinKind.PIN_KIND_READER)
+                .setTracksAdditions(tracksAdditions)
                 .setCreatedAtMs(context.timeMs)
                 .setExpiresAtMs(expiry(create.getTtlMs()));
         if (create.getKind() == PinKind.PIN_KIND_SNAPSHOT || create.getKind() == PinKind.PIN_KIND_BACKUP) {

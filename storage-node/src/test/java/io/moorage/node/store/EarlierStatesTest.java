@@ -11,6 +11,7 @@ import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
+import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.Delete;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Difference;
@@ -133,6 +134,32 @@ class EarlierStatesTest {
         volume.apply(
                 Command.newBuilder().setDeleteVolume(DeleteVolume.newBuilder().setForce(true)));
         assertThat(metaRecords()).isEqualTo(withoutMarks - 1);
+    }
+
+    @Test
+    void pinnedStateOutlastsTheWindowUntilThePinExpires() {
+        volume.configure(window());
+        long first = applyAt(100, 10, put("a", "1"));
+        long second = applyAt(200, 10, put("a", "2"));
+        applyAt(300, 10, put("b", "2"));
+        Command.Builder pin = Command.newBuilder()
+                .setCreatePin(CreatePin.newBuilder()
+                        .setName("reader")
+                        .setKind(PinKind.PIN_KIND_READER)
+                        .setTtlMs(1500)
+                        .setAsOfVersion(first));
+        assertThat(volume.apply(pin).getPin().getPin().getTracksAdditions()).isTrue();
+        Command.Builder sweep =
+                Command.newBuilder().setSweepHistory(SweepHistory.newBuilder().setLimit(100));
+        applyAt(1300, 1000, sweep);
+        assertThat(volume.restore(second, 0).getFailure().getCode()).isEqualTo(ErrorCode.ERROR_CODE_COMPACTED);
+        RestoreResult restored = volume.restore(first, 0).getRestore();
+        assertThat(restored.getChanged()).isOne();
+        assertThat(restored.getRemoved()).isOne();
+
+        applyAt(2300, 1000, sweep);
+        assertThat(volume.apply(pin).getFailure().getCode()).isEqualTo(ErrorCode.ERROR_CODE_COMPACTED);
+        assertThat(view().checkReferences(ID).getFaultsList()).isEmpty();
     }
 
     @Test

@@ -129,7 +129,8 @@ public final class Authorization {
         Authorizer authorizer = exchange.http().authorizer();
         Principal principal = authorizer.principal();
         String action = permission.action(ofVersion);
-        Optional<Decision> policy = BucketPolicies.decide(bucket, principal, authorizer.conditions(), action, key);
+        Optional<Decision> policy = authorizer.askPolicy(
+                action, each -> BucketPolicies.decide(bucket, principal, authorizer.conditions(), each, key));
         boolean mayRepairPolicy = ALWAYS_ALLOWED_TO_OWNER.contains(action)
                 && (principal.is(bucketOwner) || principal.clusterRole() == ClusterRole.ADMIN);
         if (mayRepairPolicy) {

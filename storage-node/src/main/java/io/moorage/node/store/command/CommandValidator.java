@@ -7,6 +7,7 @@ import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Compose;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.Copy;
+import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.GrantLease;
@@ -14,6 +15,7 @@ import io.moorage.protocol.v1.HoldExtents;
 import io.moorage.protocol.v1.JoinExtents;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
+import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReleaseExtents;
 import io.moorage.protocol.v1.RestoreState;
 import io.moorage.protocol.v1.RetentionMode;
@@ -104,7 +106,7 @@ public final class CommandValidator {
             }
             case CREATE_VOLUME -> checkSpec(command.getCreateVolume().getSpec());
             case UPDATE_VOLUME -> checkSpec(command.getUpdateVolume().getSpec());
-            case CREATE_PIN -> checkPinName(command.getCreatePin().getName());
+            case CREATE_PIN -> checkPin(command.getCreatePin());
             case RENEW_PIN -> checkPinName(command.getRenewPin().getName());
             case RELEASE_PIN -> checkPinName(command.getReleasePin().getName());
             case SWEEP_HISTORY -> checkLimit(command.getSweepHistory().getLimit(), StoreLimits.MAX_SWEEP);
@@ -136,7 +138,9 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
-        if (command.hasCopyAsOf() || command.hasRestoreState()) {
+        if (command.hasCopyAsOf()
+                || command.hasRestoreState()
+                || command.getCreatePin().getAsOfVersion() != 0) {
             return 5;
         }
         if (command.hasJoinExtents() || command.hasSetClosed()) {
@@ -377,6 +381,15 @@ public final class CommandValidator {
             throw Refusal.invalid("a quota must not be negative; 0 means unlimited");
         }
         checkItems("labels", spec.getLabelsList(), StoreLimits.MAX_METADATA_BYTES);
+    }
+
+    private static void checkPin(CreatePin pin) {
+        checkPinName(pin.getName());
+        if (pin.getAsOfVersion() != 0
+                && (pin.getKind() != PinKind.PIN_KIND_READER || !pin.getKey().isEmpty())) {
+            throw Refusal.invalid(
+                    "pin '" + pin.getName() + "' of an earlier state must have the kind READER and no key");
+        }
     }
 
     private static void checkPinName(String name) {

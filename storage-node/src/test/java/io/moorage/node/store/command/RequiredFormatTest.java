@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CopyAsOf;
+import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.CreateVolume;
 import io.moorage.protocol.v1.Delete;
 import io.moorage.protocol.v1.KvGet;
@@ -53,6 +54,7 @@ class RequiredFormatTest {
     void commandsOnEarlierStatesNeedFormat5() {
         assertThat(Stream.of(
                         Command.newBuilder().setCopyAsOf(CopyAsOf.getDefaultInstance()),
+                        Command.newBuilder().setCreatePin(CreatePin.newBuilder().setAsOfVersion(1)),
                         Command.newBuilder().setRestoreState(RestoreState.getDefaultInstance())))
                 .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 5);
     }
