@@ -13,6 +13,7 @@ export MOORAGE_DATA=$work/moorage
 url=http://127.0.0.1:22000/storage/volumes/steady
 
 "$home/moorage" up --port-base 22000 --volume steady
+touch "$work/writes"
 curl -K "$MOORAGE_DATA/curlrc" -s --rate 20/s -X PUT -d x -w '%{stderr}%{time_total} %{http_code}\n' "$url/files/[1-1000000]" \
   >/dev/null 2>"$work/writes" &
 pids+=($!)
