@@ -12,6 +12,7 @@ import io.moorage.protocol.v1.Consistency;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -37,6 +38,7 @@ public final class HttpExchange {
     private static final Pattern WAIT = Pattern.compile("(\\d{1,6})(ms|s|m)");
     private static final Duration MAX_WAIT = Duration.ofSeconds(60);
     private static final List<String> STATE_PARAMETERS = List.of("snapshot", "at", "asOf");
+    private static final int MAX_DISCARDED_BYTES = 8 << 20;
     private static final int MAX_JSON_BYTES = 64 * 1024;
     private static final String IDEMPOTENCY_KEY = "Idempotency-Key";
     private static final Pattern VALID_KEY = Pattern.compile("[!-~]{1,255}");
@@ -129,6 +131,10 @@ public final class HttpExchange {
     public void withBody(int maxBytes, BodyHandler handler) throws IOException {
         long announced = context.req().getContentLengthLong();
         if (announced > maxBytes) {
+            // Closing a connection with unread data resets it, and the client may miss the answer (RFC 9112, 9.6).
+            if (announced <= MAX_DISCARDED_BYTES && context.header("Expect") == null) {
+                bodyStream().transferTo(OutputStream.nullOutputStream());
+            }
             throw tooLarge(announced + "", maxBytes);
         }
         byte[] body = readWhole(bodyStream(), maxBytes);
