@@ -7,19 +7,22 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Waits between the attempts of one call: 10 to 500 ms, at random, and never past the call's deadline. The random
- * spread is "decorrelated jitter" (Brooker, "Exponential Backoff And Jitter", AWS Architecture Blog, 2015). Not
- * thread-safe.
+ * Waits between the attempts of one call: 10 to 500 ms, at random, and never past the call's deadline. In the first 2 s,
+ * in which most elections end, it waits at most 100 ms. The random spread is "decorrelated jitter" (Brooker,
+ * "Exponential Backoff And Jitter", AWS Architecture Blog, 2015). Not thread-safe.
  */
 public final class Backoff {
     private static final long MIN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long EARLY_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long EARLY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    private final long startNanos = System.nanoTime();
     private final long deadlineNanos;
     private long lastNanos = MIN_NANOS;
 
     public Backoff(Duration deadline) {
-        this.deadlineNanos = System.nanoTime() + deadline.toNanos();
+        this.deadlineNanos = startNanos + deadline.toNanos();
     }
 
     /** Time until the deadline; negative after it. */
@@ -29,7 +32,8 @@ public final class Backoff {
 
     /** Waits. @return false, at once, if the deadline would pass meanwhile */
     public boolean pause(long atLeastMillis) {
-        lastNanos = Math.min(MAX_NANOS, ThreadLocalRandom.current().nextLong(MIN_NANOS, lastNanos * 3 + 1));
+        long maxNanos = System.nanoTime() - startNanos < EARLY_NANOS ? EARLY_MAX_NANOS : MAX_NANOS;
+        lastNanos = Math.min(maxNanos, ThreadLocalRandom.current().nextLong(MIN_NANOS, lastNanos * 3 + 1));
         long wait = Math.max(lastNanos, TimeUnit.MILLISECONDS.toNanos(atLeastMillis));
         if (wait >= leftNanos()) {
             return false;

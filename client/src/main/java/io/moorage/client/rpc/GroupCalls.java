@@ -276,7 +276,7 @@ public final class GroupCalls implements AutoCloseable {
             if (!backoff.pause(retryAfterMs)) {
                 throw unavailable(group, last, uncertain);
             }
-            if (leader.isEmpty()) {
+            if (leader(group).isEmpty()) {
                 directory.findLeaders();
             }
         }
