@@ -181,14 +181,21 @@ wait_for "$patience" "leaders are even" leaders_even
 say "$(leaders_even)"
 verify
 
-step "empty a node before its machine is retired"
-change '"maintenance":[{"node":"main-node-4","mode":"Drain"}]'
-k wait storagecluster/main --for 'jsonpath={.status.nodes[?(@.name=="main-node-4")].state}=Drained' --timeout "${patience}s" >/dev/null
-equal "members of groups on main-node-4" "$(get storagecluster/main '{.status.groups[*].members[*].nodeId}' | grep -c main-node-4 || true)" 0
-k delete persistentvolumeclaim data-main-node-4 --wait=false >/dev/null
-drain main-node-4
-change '"maintenance":[]'
+step "the drain of a machine that does not return waits until its replicas have moved"
+retire_machine() { # POD
+  local machine claim
+  machine=$(machine_of "$1") claim=$(get "persistentvolumeclaim/data-$1" '{.metadata.uid}')
+  kubectl drain "$machine" --ignore-daemonsets --delete-emptydir-data --timeout "${patience}s" >"$work/drain" 2>&1 ||
+    die "$machine cannot be drained: $(tail -n 3 "$work/drain")"
+  equal "members of groups on $1" "$(get storagecluster/main '{.status.groups[*].members[*].nodeId}' | grep -c "$1" || true)" 0
+  given_up() { ! is "$(get "persistentvolumeclaim/data-$1" '{.metadata.uid}')" "$claim"; }
+  wait_for 90 "the claim is deleted" given_up "$1"
+  kubectl uncordon "$machine"
+}
+change '"storage":{"whenMachineDrained":"Delete"}'
 recovered
+if can_lose_machines; then replace_node main-node-4 retire_machine main-node-4; else say "SKIPPED: needs E2E_REPLACE_MACHINE"; fi
+change '"storage":{"whenMachineDrained":"Retain"}'
 
 step "rolling update under load, which also shapes the pods"
 start_load

@@ -45,6 +45,7 @@ request() { # kind curl-arguments...
     sleep 0.2
   done
   read -r event </work/event
+  [ $((now - last)) -lt 500 ] || echo "$(date +%T) $kind $*: succeeded after $(((now - last) / 100)) s, during $event" >&2
   echo "$event $kind $((now - last)) $tries" >>/work/gaps
   last=$now
 }

@@ -164,6 +164,7 @@ during() { in_client "echo $1 >/work/event.new; mv /work/event.new /work/event";
 stop_load() { # prints the longest times without a write and without a read for each name of "during"
   in_client 'touch /work/stop'
   wait "$load" || die "the steady client failed: $(cat "$work/load")"
+  sed -n '/succeeded after/s/^/   /p' "$work/load"
   in_client 'cat /work/gaps' | awk '
     { for (i = 0; i < 2; i++) { e = i ? $1 : "(all)"; count[e, $2]++; retries[e] += $4; if ($3 > gap[e, $2]) gap[e, $2] = $3 } }
     END { for (e in retries) printf "%-15s %5d writes, %5d reads, %3d retries; at most %.1f s without a write, %.1f s without a read\n",

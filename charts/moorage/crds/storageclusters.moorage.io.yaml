@@ -5424,6 +5424,13 @@ spec:
                     - Delete
                     - Retain
                     type: string
+                  whenMachineDrained:
+                    default: Retain
+                    description: "What happens to the PersistentVolumeClaim of a storage node whose machine is drained. Retain: the node returns with its disk. Delete, for local disks of machines that are replaced: a node on a cordoned machine first moves its replicas to other nodes, and the drain waits for that; then it starts elsewhere with an empty disk. Delete needs one storage node more than replicas. Defaults to Retain."
+                    enum:
+                    - Delete
+                    - Retain
+                    type: string
                   whenScaled:
                     default: Retain
                     description: What happens to the PersistentVolumeClaim of a storage node that was drained and removed. Defaults to Retain.
@@ -11280,6 +11287,13 @@ spec:
                   whenDeleted:
                     default: Retain
                     description: "What happens to the PersistentVolumeClaims, and so to the data, when the StorageCluster is deleted. Defaults to Retain."
+                    enum:
+                    - Delete
+                    - Retain
+                    type: string
+                  whenMachineDrained:
+                    default: Retain
+                    description: "What happens to the PersistentVolumeClaim of a storage node whose machine is drained. Retain: the node returns with its disk. Delete, for local disks of machines that are replaced: a node on a cordoned machine first moves its replicas to other nodes, and the drain waits for that; then it starts elsewhere with an empty disk. Delete needs one storage node more than replicas. Defaults to Retain."
                     enum:
                     - Delete
                     - Retain

@@ -213,11 +213,17 @@ public record StorageClusterSpec(
             @JsonPropertyDescription(
                     "What happens to the PersistentVolumeClaim of a storage node that was drained and removed.")
             @Default("Retain")
-            DeletionPolicy whenScaled) {
+            DeletionPolicy whenScaled,
+
+            @JsonPropertyDescription(
+                    "What happens to the PersistentVolumeClaim of a storage node whose machine is drained. Retain: the node returns with its disk. Delete, for local disks of machines that are replaced: a node on a cordoned machine first moves its replicas to other nodes, and the drain waits for that; then it starts elsewhere with an empty disk. Delete needs one storage node more than replicas.")
+            @Default("Retain")
+            DeletionPolicy whenMachineDrained) {
         public StorageSpec {
             size = size == null ? new Quantity("10Gi") : size;
             whenDeleted = whenDeleted == null ? DeletionPolicy.RETAIN : whenDeleted;
             whenScaled = whenScaled == null ? DeletionPolicy.RETAIN : whenScaled;
+            whenMachineDrained = whenMachineDrained == null ? DeletionPolicy.RETAIN : whenMachineDrained;
         }
     }
 

@@ -128,8 +128,8 @@ final class ClusterObserver {
         }
 
         /**
-         * @param label that names the zone. @return empty if the machine has no such label, or Kubernetes does not
-         *     answer
+         * @param label that names the zone
+         * @return empty if the machine has no such label, or Kubernetes does not answer
          */
         Optional<String> get(String machine, String label, Instant now) {
             String key = machine + "/" + label;

@@ -38,6 +38,9 @@ final class ClusterRound {
     final List<Pod> apiPods;
     final List<PersistentVolumeClaim> claims;
     final NodeCount nodeCount;
+    /** Storage nodes that move their replicas away: for scaling, for spec.maintenance, or because their machines are drained. */
+    final Set<String> draining = new HashSet<>();
+
     final GroupPlan plan;
     final Instant now;
     /** Why groups are not at full strength, one sentence for each such group. */
@@ -73,6 +76,10 @@ final class ClusterRound {
         this.claims = informers.get(cluster, PersistentVolumeClaim.class);
         this.nodeCount = nodeCount;
         this.now = now;
+        draining.addAll(nodeCount.leaving());
+        cluster.getSpec().maintenance().stream()
+                .filter(maintenance -> maintenance.mode() == MaintenanceMode.DRAIN)
+                .forEach(maintenance -> draining.add(maintenance.node()));
         this.plan = GroupPlan.of(
                 cluster, informers.get(cluster, Volume.class), GroupIds.recovered(cluster, snapshot.successors()));
         this.groupProblems = groupProblems();
@@ -133,16 +140,10 @@ final class ClusterRound {
         return nodePods.stream().anyMatch(RollingUpdate::lacksCertificate);
     }
 
-    /** The rules for moving replicas, from spec.selfHealing, spec.maintenance and the nodes that scaling removes. */
+    /** The rules for moving replicas, from spec.selfHealing, spec.maintenance and the draining nodes. */
     MembershipPolicy membershipPolicy() {
-        Set<String> cordoned = new HashSet<>(nodeCount.leaving());
-        Set<String> draining = new HashSet<>(nodeCount.leaving());
-        cluster.getSpec().maintenance().forEach(maintenance -> {
-            cordoned.add(maintenance.node());
-            if (maintenance.mode() == MaintenanceMode.DRAIN) {
-                draining.add(maintenance.node());
-            }
-        });
+        Set<String> cordoned = new HashSet<>(draining);
+        cluster.getSpec().maintenance().forEach(maintenance -> cordoned.add(maintenance.node()));
         return new MembershipPolicy(
                 this::desiredReplicas,
                 GoDuration.parse(cluster.getSpec().selfHealing().replaceAfter()),

@@ -11,7 +11,6 @@ import io.moorage.crds.GroupMemberBuilder;
 import io.moorage.crds.GroupStatusBuilder;
 import io.moorage.crds.NodeStatusBuilder;
 import io.moorage.crds.StorageCluster;
-import io.moorage.crds.StorageClusterSpec.MaintenanceMode;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.ApiStatus;
 import io.moorage.crds.StorageClusterStatus.DeletedVolume;
@@ -78,7 +77,7 @@ final class ClusterStatusAssembler {
         StorageCluster cluster = round.cluster;
         ClusterStatusAssembler assembler =
                 new ClusterStatusAssembler(cluster, round.snapshot, round.nodePods, round.now);
-        List<NodeStatus> nodes = assembler.nodes(round.nodeCount.leaving());
+        List<NodeStatus> nodes = assembler.nodes(round.draining);
         int ready = (int) nodes.stream()
                 .filter(node -> node.state().equals("Ready") || node.state().equals("Cordoned"))
                 .count();
@@ -143,8 +142,8 @@ final class ClusterStatusAssembler {
         return cluster.getStatus() == null ? null : cluster.getStatus().lastScaleTime();
     }
 
-    /** @param leaving names of nodes that scaling drains and removes */
-    List<NodeStatus> nodes(Set<String> leaving) {
+    /** @param draining names of nodes that move their replicas away */
+    List<NodeStatus> nodes(Set<String> draining) {
         List<NodeStatus> statuses = new ArrayList<>();
         Map<String, Integer> ledGroups = new HashMap<>();
         snapshot.ledGroups().forEach(group -> ledGroups.merge(group.leaderId().orElseThrow(), 1, Integer::sum));
@@ -160,7 +159,7 @@ final class ClusterStatusAssembler {
                     id,
                     info.map(NodeInfo::getZone).filter(zone -> !zone.isEmpty()).orElse(null),
                     machine(name),
-                    state(name, report, leaving),
+                    state(name, report, draining),
                     info.map(NodeInfo::getVersion).orElse(null),
                     report.replicas().size(),
                     ledGroups.getOrDefault(id, 0),
@@ -234,7 +233,7 @@ final class ClusterStatusAssembler {
                 .orElse(null);
     }
 
-    private String state(String name, NodeReport report, Set<String> leaving) {
+    private String state(String name, NodeReport report, Set<String> draining) {
         if (!report.reachable()) {
             boolean running = pods.stream()
                     .anyMatch(pod -> pod.getMetadata().getName().equals(name)
@@ -242,10 +241,11 @@ final class ClusterStatusAssembler {
                             && "Running".equals(pod.getStatus().getPhase()));
             return running ? "Unreachable" : "Pending";
         }
-        if (leaving.contains(name) || isInMaintenance(name, MaintenanceMode.DRAIN)) {
+        if (draining.contains(name)) {
             return report.replicas().isEmpty() ? "Drained" : "Draining";
         }
-        if (isInMaintenance(name, MaintenanceMode.CORDON)) {
+        if (cluster.getSpec().maintenance().stream()
+                .anyMatch(each -> each.node().equals(name))) {
             return "Cordoned";
         }
         return switch (report.info().orElseThrow().getState()) {
@@ -253,11 +253,6 @@ final class ClusterStatusAssembler {
             case NODE_STATE_STOPPING -> "Stopping";
             default -> "Ready";
         };
-    }
-
-    private boolean isInMaintenance(String name, MaintenanceMode mode) {
-        return cluster.getSpec().maintenance().stream()
-                .anyMatch(each -> each.node().equals(name) && each.mode() == mode);
     }
 
     List<GroupStatus> groups(GroupPlan plan, GroupTasks groupTasks) {

@@ -3,6 +3,7 @@ package io.moorage.operator.cluster;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.Members;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.operator.common.GoDuration;
@@ -18,6 +19,8 @@ import java.util.Optional;
  * replicas from the others.
  *
  * <p>One disk at a time, and only if every group has a healthy majority without it: so no data is given up that has no other copy.
+ *
+ * <p>The disk of a node that was emptied for {@link MachineDrains} is given up at once.
  *
  * @param pod to be deleted with the claim
  */
@@ -37,19 +40,32 @@ record DiskReplacement(PersistentVolumeClaim claim, Pod pod, String message) {
             List<Pod> pods,
             List<PersistentVolumeClaim> claims,
             Instant now) {
-        String after = cluster.getSpec().selfHealing().replaceDiskAfter();
-        long silent =
-                snapshot.nodes().stream().filter(node -> !node.reachable()).count();
-        if (after == null || cluster.getStatus() == null || silent != 1 || !isSafe) {
+        if (cluster.getStatus() == null || !isSafe) {
             return Optional.empty();
         }
         return cluster.getStatus().nodes().stream()
                 .filter(node -> node.silentSince() != null)
-                .filter(node -> !Instant.parse(node.silentSince())
-                        .plus(GoDuration.parse(after))
-                        .isAfter(now))
+                .filter(node -> isLost(node, cluster, snapshot, now) || wasEmptied(node, cluster, snapshot))
                 .flatMap(node -> of(node, pods, claims, now).stream())
                 .findFirst();
+    }
+
+    private static boolean isLost(NodeStatus node, StorageCluster cluster, ClusterSnapshot snapshot, Instant now) {
+        String after = cluster.getSpec().selfHealing().replaceDiskAfter();
+        long silent =
+                snapshot.nodes().stream().filter(each -> !each.reachable()).count();
+        return after != null
+                && silent == 1
+                && !Instant.parse(node.silentSince())
+                        .plus(GoDuration.parse(after))
+                        .isAfter(now);
+    }
+
+    /** A node without an id has never answered, so its disk may hold groups that the operator does not know. */
+    private static boolean wasEmptied(NodeStatus node, StorageCluster cluster, ClusterSnapshot snapshot) {
+        return MachineDrains.deleteDisks(cluster)
+                && node.id() != null
+                && snapshot.memberIds().stream().map(Members::nameOf).noneMatch(node.name()::equals);
     }
 
     private static Optional<DiskReplacement> of(

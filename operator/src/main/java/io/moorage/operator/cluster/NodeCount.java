@@ -77,9 +77,10 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
     }
 
     /** Whether a node answers, holds no replica, and is not a member of any group. */
-    private static boolean isEmpty(String name, int ordinal, ClusterSnapshot snapshot) {
+    static boolean isEmpty(String name, int ordinal, ClusterSnapshot snapshot) {
         boolean isMember = snapshot.memberIds().stream().anyMatch(id -> id.startsWith(name + "."));
-        boolean hasNoReplicas = ordinal < snapshot.nodes().size()
+        boolean hasNoReplicas = ordinal >= 0
+                && ordinal < snapshot.nodes().size()
                 && snapshot.nodes().get(ordinal).reachable()
                 && snapshot.nodes().get(ordinal).replicas().isEmpty();
         // Only a leader knows all members for certain.

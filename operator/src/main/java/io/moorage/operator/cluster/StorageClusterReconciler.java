@@ -80,6 +80,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>{@link ClusterCertificates} issues and renews certificates.
  *   <li>{@link NodeCount} decides how many storage nodes there are. Nodes are drained before they are removed.
+ *   <li>{@link MachineDrains} decides which storage nodes may be evicted, and which must be emptied first.
  *   <li>{@link UpdateTurn} decides whether pods may be updated now, or wait for a window or for another cluster.
  *   <li>{@link Applier} creates and updates the Kubernetes objects. {@link HeldPods} leaves waiting pods as they are.
  *   <li>{@link ScrubSchedule} starts scrubs that are due.
@@ -194,6 +195,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 : observer.observe(cluster, replicas, podsByIsNode.get(true), now);
         NodeCount nodeCount = NodeCount.decide(cluster, replicas, snapshot);
         ClusterRound round = new ClusterRound(cluster, tls.status(), snapshot, podsByIsNode, nodeCount, informers, now);
+        round.draining.addAll(MachineDrains.nodesToEmpty(cluster, round.nodePods, context.getClient()));
         round.busy = tls.busy();
         tls.problem().ifPresent(problem -> report(round, problem.reason(), problem.message()));
         scrubs.reportDamage(cluster, snapshot.nodes());
@@ -322,7 +324,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         ResourceInputs inputs = new ResourceInputs(
                 environment.image(),
                 round.nodeCount.replicas(),
-                round.canLoseNode(),
+                MachineDrains.evictions(round.cluster, round.snapshot, round.draining, round.canLoseNode()),
                 environment.platform(),
                 // Not the names in their specs: those may be of Secrets that do not belong to a user.
                 informers.get(round.cluster, StorageUser.class).stream()

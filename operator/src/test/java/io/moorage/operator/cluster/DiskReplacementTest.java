@@ -6,11 +6,13 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
+import io.moorage.crds.CommonTypes.DeletionPolicy;
 import io.moorage.crds.NodeStatusBuilder;
 import io.moorage.crds.SelfHealingBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatusBuilder;
+import io.moorage.crds.StorageSpecBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -35,6 +37,9 @@ class DiskReplacementTest {
     private final PersistentVolumeClaim claim = claim(SILENT_SINCE.minusSeconds(3600));
 
     private String after = "1h";
+    private DeletionPolicy whenMachineDrained = DeletionPolicy.RETAIN;
+    private String id = LOST + ".a";
+    private Integer[] members = {0, 1, 2};
     private int silent = 1;
     private boolean isSafe = true;
 
@@ -76,19 +81,42 @@ class DiskReplacementTest {
                 .isFalse();
     }
 
+    @Test
+    void givesUpDiskOfDrainedMachineOnlyIfItIsKnownToBeEmpty() {
+        members = new Integer[] {0, 1};
+        assertThat(isReplaced(unschedulable, claim, Duration.ZERO))
+                .as("with Retain")
+                .isFalse();
+        whenMachineDrained = DeletionPolicy.DELETE;
+        assertThat(isReplaced(unschedulable, claim, Duration.ZERO)).isTrue();
+        members = new Integer[] {0, 1, 2};
+        assertThat(isReplaced(unschedulable, claim, Duration.ZERO))
+                .as("a member")
+                .isFalse();
+        members = new Integer[] {0, 1};
+        id = null;
+        assertThat(isReplaced(unschedulable, claim, Duration.ZERO))
+                .as("never answered")
+                .isFalse();
+    }
+
     private boolean isReplaced(Pod pod, PersistentVolumeClaim of, Duration silence) {
         StorageCluster cluster = SnapshotBuilder.cluster(StorageClusterSpecBuilder.builder()
                 .nodes(3)
+                .storage(StorageSpecBuilder.builder()
+                        .whenMachineDrained(whenMachineDrained)
+                        .build())
                 .selfHealing(
                         SelfHealingBuilder.builder().replaceDiskAfter(after).build())
                 .build());
         cluster.setStatus(StorageClusterStatusBuilder.builder()
                 .nodes(List.of(NodeStatusBuilder.builder()
                         .name(LOST)
+                        .id(id)
                         .silentSince(SILENT_SINCE.toString())
                         .build()))
                 .build());
-        SnapshotBuilder nodes = SnapshotBuilder.nodes(3).group(1, 0, 1, 2);
+        SnapshotBuilder nodes = SnapshotBuilder.nodes(3).group(1, members);
         for (int i = 0; i < silent; i++) {
             nodes.silent(2 - i);
         }

@@ -48,15 +48,22 @@ public record ClusterResources(List<HasMetadata> desired, List<HasMetadata> obso
             boolean assignsUsers) {}
 
     /**
+     * Which storage nodes Kubernetes may evict.
+     *
+     * @param allowsOne whether any one node may be evicted
+     * @param exemptNodes names of nodes that may be evicted in any case
+     */
+    public record Evictions(boolean allowsOne, List<String> exemptNodes) {}
+
+    /**
      * What the objects of a cluster depend on besides its spec. Immutable.
      *
      * @param defaultImage image of clusters whose spec names none
      * @param nodes replicas of the StatefulSet. More than spec.nodes while nodes are drained
-     * @param canLoseNode whether every group can spare a member, so that a storage node may be evicted
      * @param userSecrets names of the StorageUsers' Secrets, which the API servers may read
      */
     public record ResourceInputs(
-            String defaultImage, int nodes, boolean canLoseNode, Platform platform, List<String> userSecrets) {
+            String defaultImage, int nodes, Evictions evictions, Platform platform, List<String> userSecrets) {
         public ResourceInputs {
             // Sorted, because the order of names is part of the Role and would otherwise look like a change.
             userSecrets = userSecrets.stream().distinct().sorted().toList();
@@ -83,7 +90,7 @@ public record ClusterResources(List<HasMetadata> desired, List<HasMetadata> obso
                         () -> obsolete.add(new NetworkPolicyBuilder()
                                 .withMetadata(metadata(cluster, Names.STORAGE_NODE, Names.nodes(cluster)))
                                 .build()));
-        desired.add(StorageNodeResources.disruptionBudget(cluster, inputs.canLoseNode()));
+        desired.add(StorageNodeResources.disruptionBudget(cluster, inputs.evictions()));
         desired.add(ApiServerResources.disruptionBudget(cluster));
         desired.add(StorageNodeStatefulSet.of(cluster, inputs));
         desired.add(ApiServerDeployment.of(cluster, inputs));

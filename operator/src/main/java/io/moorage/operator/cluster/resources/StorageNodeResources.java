@@ -3,6 +3,7 @@ package io.moorage.operator.cluster.resources;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.api.model.IntOrString;
+import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.ServiceBuilder;
 import io.fabric8.kubernetes.api.model.ServicePort;
@@ -16,7 +17,9 @@ import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyPeerBuilder;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
 import io.moorage.crds.StorageCluster;
+import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
 import io.moorage.operator.common.Names;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -84,12 +87,17 @@ final class StorageNodeResources {
      * Lets Kubernetes evict one storage node at a time, for example while machines are drained. The next one has to wait until all groups
      * can spare a member again: a pod is ready long before its replicas have caught up.
      */
-    static PodDisruptionBudget disruptionBudget(StorageCluster cluster, boolean canLoseNode) {
+    static PodDisruptionBudget disruptionBudget(StorageCluster cluster, Evictions evictions) {
+        List<LabelSelectorRequirement> exemptions = evictions.exemptNodes().isEmpty()
+                ? List.of()
+                : List.of(new LabelSelectorRequirement(
+                        "statefulset.kubernetes.io/pod-name", "NotIn", evictions.exemptNodes()));
         return new PodDisruptionBudgetBuilder()
                 .withMetadata(ClusterResources.metadata(cluster, Names.STORAGE_NODE, Names.nodes(cluster)))
                 .withNewSpec()
-                .withMaxUnavailable(new IntOrString(canLoseNode ? 1 : 0))
+                .withMaxUnavailable(new IntOrString(evictions.allowsOne() ? 1 : 0))
                 .withNewSelector()
+                .withMatchExpressions(exemptions)
                 .withMatchLabels(Names.selector(cluster, Names.STORAGE_NODE))
                 .endSelector()
                 .endSpec()

@@ -36,6 +36,7 @@ import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageSpecBuilder;
 import io.moorage.operator.cluster.resources.Applier.ApplyAction;
 import io.moorage.operator.cluster.resources.Applier.ApplyResult;
+import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
 import io.moorage.operator.cluster.resources.ClusterResources.HashedObject;
 import io.moorage.operator.cluster.resources.ClusterResources.Platform;
 import io.moorage.operator.cluster.resources.ClusterResources.ResourceInputs;
@@ -443,7 +444,11 @@ class ApplierOnKubernetesTest {
 
     private ResourceInputs inputs() {
         return new ResourceInputs(
-                NO_IMAGE, 3, true, new Platform(Optional.of("moorage-system"), Optional.empty(), false), List.of());
+                NO_IMAGE,
+                3,
+                new Evictions(true, List.of()),
+                new Platform(Optional.of("moorage-system"), Optional.empty(), false),
+                List.of());
     }
 
     private ClusterResources resources() {

@@ -17,6 +17,7 @@ import io.fabric8.kubernetes.api.model.rbac.Role;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
+import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
 import io.moorage.operator.cluster.resources.ClusterResources.ResourceInputs;
 import io.moorage.operator.common.Names;
 import java.io.IOException;
@@ -93,7 +94,8 @@ class ClusterResourcesTest {
 
         StorageCluster more = Examples.minimal();
         more.setSpec(StorageClusterSpecBuilder.builder(more.getSpec()).nodes(7).build());
-        ResourceInputs seven = new ResourceInputs("moorage:test", 7, true, Examples.LEAST.platform(), List.of());
+        ResourceInputs seven = new ResourceInputs(
+                "moorage:test", 7, new Evictions(true, List.of()), Examples.LEAST.platform(), List.of());
         assertThat(StorageNodeStatefulSet.of(more, seven).getSpec().getTemplate())
                 .isEqualTo(before.getSpec().getTemplate());
     }

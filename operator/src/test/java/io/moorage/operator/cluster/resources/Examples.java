@@ -3,6 +3,7 @@ package io.moorage.operator.cluster.resources;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.crds.StorageCluster;
+import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
 import io.moorage.operator.cluster.resources.ClusterResources.Platform;
 import io.moorage.operator.cluster.resources.ClusterResources.ResourceInputs;
 import java.io.IOException;
@@ -14,11 +15,15 @@ import java.util.Optional;
 /** Example StorageClusters with inputs for their objects. */
 final class Examples {
     static final ResourceInputs LEAST = new ResourceInputs(
-            "moorage:test", 3, true, new Platform(Optional.empty(), Optional.empty(), false), List.of());
+            "moorage:test",
+            3,
+            new Evictions(true, List.of()),
+            new Platform(Optional.empty(), Optional.empty(), false),
+            List.of());
     static final ResourceInputs MOST = new ResourceInputs(
             "moorage:test",
             5,
-            true,
+            new Evictions(true, List.of()),
             new Platform(Optional.of("moorage-system"), Optional.of(Map.of("release", "prometheus")), false),
             List.of("photo-app", "backup"));
 

@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
+import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
 import io.moorage.operator.cluster.resources.ClusterResources.HashedObject;
 import io.moorage.operator.cluster.resources.ClusterResources.ResourceInputs;
 import java.util.List;
@@ -58,7 +59,13 @@ class HeldPodsTest {
 
     private static List<HasMetadata> objects(StorageCluster cluster, int nodes) {
         return ClusterResources.of(
-                        cluster, new ResourceInputs("moorage:test", nodes, true, Examples.LEAST.platform(), List.of()))
+                        cluster,
+                        new ResourceInputs(
+                                "moorage:test",
+                                nodes,
+                                new Evictions(true, List.of()),
+                                Examples.LEAST.platform(),
+                                List.of()))
                 .desired();
     }
 

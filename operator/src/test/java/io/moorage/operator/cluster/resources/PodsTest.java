@@ -14,6 +14,7 @@ import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.ResourceRequirements;
 import io.fabric8.kubernetes.api.model.ResourceRequirementsBuilder;
 import io.moorage.crds.StorageClusterSpec.AntiAffinity;
+import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
 import io.moorage.operator.cluster.resources.ClusterResources.Platform;
 import io.moorage.operator.cluster.resources.ClusterResources.ResourceInputs;
 import java.util.List;
@@ -195,7 +196,11 @@ class PodsTest {
     @Test
     void leaveUserIdsToPlatformsThatAssignThem() {
         ResourceInputs openShift = new ResourceInputs(
-                "moorage:test", 3, true, new Platform(Optional.empty(), Optional.empty(), true), List.of());
+                "moorage:test",
+                3,
+                new Evictions(true, List.of()),
+                new Platform(Optional.empty(), Optional.empty(), true),
+                List.of());
         PodTemplateSpec nodes = StorageNodeStatefulSet.of(Examples.minimal(), openShift)
                 .getSpec()
                 .getTemplate();

@@ -1,0 +1,79 @@
+package io.moorage.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.crds.CommonTypes.DeletionPolicy;
+import io.moorage.crds.StorageCluster;
+import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
+import io.moorage.operator.common.Names;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which storage nodes Kubernetes may evict when it drains machines.
+ *
+ * <p>If disks outlive a drain, any one node may be evicted while all groups can spare a member. If disks are lost with their
+ * machine (spec.storage.whenMachineDrained is Delete), no group may lose a copy:
+ *
+ * <ol>
+ *   <li>The disruption budget always refuses evictions. A drain evicts right after it cordons, before the operator could react.
+ *   <li>A storage node on a cordoned machine moves its replicas to other nodes.
+ *   <li>When it is empty, the budget no longer covers its pod, and the drain evicts it.
+ *   <li>The new pod cannot start, because its disk binds it to the cordoned machine. {@link DiskReplacement} deletes the claim.
+ * </ol>
+ *
+ * <p>Uncordoning the machine cancels this at any step.
+ */
+final class MachineDrains {
+    private static final Logger LOG = LoggerFactory.getLogger(MachineDrains.class);
+
+    private MachineDrains() {}
+
+    static boolean deleteDisks(StorageCluster cluster) {
+        return cluster.getSpec().storage().whenMachineDrained() == DeletionPolicy.DELETE;
+    }
+
+    /** Returns the names of the storage nodes that must be emptied because their machines are cordoned. */
+    static Set<String> nodesToEmpty(StorageCluster cluster, List<Pod> nodePods, KubernetesClient kubernetes) {
+        if (!deleteDisks(cluster)) {
+            return Set.of();
+        }
+        try {
+            Set<String> cordoned = kubernetes.nodes().withField("spec.unschedulable", "true").list().getItems().stream()
+                    .map(machine -> machine.getMetadata().getName())
+                    .collect(Collectors.toSet());
+            return nodePods.stream()
+                    .filter(pod -> cordoned.contains(pod.getSpec().getNodeName()))
+                    .map(pod -> pod.getMetadata().getName())
+                    .collect(Collectors.toSet());
+        } catch (KubernetesClientException e) {
+            LOG.warn(
+                    "StorageCluster {}: drains wait, because machines cannot be listed: {}",
+                    cluster.getMetadata().getName(),
+                    e.getMessage());
+            return Set.of();
+        }
+    }
+
+    /**
+     * @param draining names of the storage nodes that get no new replicas
+     * @param canLoseNode whether every group can spare a member
+     */
+    static Evictions evictions(
+            StorageCluster cluster, ClusterSnapshot snapshot, Set<String> draining, boolean canLoseNode) {
+        if (!deleteDisks(cluster)) {
+            return new Evictions(canLoseNode, List.of());
+        }
+        return new Evictions(
+                false,
+                draining.stream()
+                        .filter(node -> NodeCount.isEmpty(node, Names.ordinal(cluster, node), snapshot))
+                        .sorted()
+                        .toList());
+    }
+}
