@@ -17,10 +17,10 @@ import org.apache.ratis.server.protocol.TermIndex;
  */
 final class SnapshotFlusher {
     /**
-     * Entries after which the state is flushed even if no snapshot is due. A JVM that has just started replays them in about 1.5 s.
+     * Entries after which the state is flushed even if no snapshot is due. A JVM that has just started replays them in about 1 s.
      * Snapshots are rarer, because they delete the log that an absent member needs.
      */
-    static final int MAX_REPLAY_ENTRIES = 5_000;
+    static final int MAX_REPLAY_ENTRIES = 2_000;
 
     private final Flush flush;
     private final Consumer<Exception> onFailure;

@@ -41,7 +41,8 @@ public final class RatisRpc implements RpcType {
 
         @Override
         public GrpcServices newRaftServerRpc(RaftServer server) {
-            return VoteRequests.guard(super.newRaftServerRpc(FollowerAppends.guard(server)));
+            return VoteRequests.guard(
+                    super.newRaftServerRpc(FollowerAppends.guard(server)), new FailedTransfers(server));
         }
 
         @Override

@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -17,21 +18,26 @@ import org.apache.ratis.server.RaftServer;
 /**
  * Ratis' transport, except that a candidate does not ask the lost leader for its vote. Ratis 3.3 waits for the votes of
  * all members with a higher priority, and a leader has the highest one. If it hangs, that takes the whole election
- * timeout: {@code docs/upstream/ratis-failover-takes-several-timeouts.md}. Thread-safe.
+ * timeout: {@code docs/upstream/ratis-failover-takes-several-timeouts.md}. Requests to start an election that fail are
+ * reported to {@link FailedTransfers}. Thread-safe.
  */
 final class VoteRequests implements InvocationHandler {
     private record Skipped(RaftPeerId member, long term) {}
 
     private final GrpcServices transport;
+    private final FailedTransfers failedTransfers;
     private final Map<RaftGroupId, Skipped> skipped = new ConcurrentHashMap<>();
 
-    private VoteRequests(GrpcServices transport) {
+    private VoteRequests(GrpcServices transport, FailedTransfers failedTransfers) {
         this.transport = transport;
+        this.failedTransfers = failedTransfers;
     }
 
-    static GrpcServices guard(GrpcServices transport) {
+    static GrpcServices guard(GrpcServices transport, FailedTransfers failedTransfers) {
         return (GrpcServices) Proxy.newProxyInstance(
-                VoteRequests.class.getClassLoader(), new Class<?>[] {GrpcServices.class}, new VoteRequests(transport));
+                VoteRequests.class.getClassLoader(),
+                new Class<?>[] {GrpcServices.class},
+                new VoteRequests(transport, failedTransfers));
     }
 
     static VoteRequests of(RaftServer server) {
@@ -56,6 +62,12 @@ final class VoteRequests implements InvocationHandler {
         try {
             return method.invoke(transport, arguments);
         } catch (InvocationTargetException e) {
+            if (arguments != null && arguments[0] instanceof StartLeaderElectionRequestProto request) {
+                failedTransfers.end(
+                        RaftGroupId.valueOf(
+                                request.getServerRequest().getRaftGroupId().getId()),
+                        e.getCause());
+            }
             throw e.getCause();
         }
     }

@@ -1,0 +1,44 @@
+package io.moorage.node.raft.ratis;
+
+import java.io.IOException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
+
+/**
+ * Ends a leadership transfer whose target cannot be reached, so that the leader accepts writes again. An idle Ratis leader
+ * starts one transfer after the other to a preferred member that has died, and keeps each pending until its timeout, or for ever:
+ * {@code docs/upstream/ratis-leadership-transfer-never-ends.md}.
+ *
+ * <p>Ratis has no public way to end a transfer, so this class calls {@code TransferLeadership.complete} by reflection. A version of
+ * Ratis without that method fails in the constructor, when the node starts. Thread-safe.
+ */
+final class FailedTransfers {
+    private static final String PACKAGE = "org.apache.ratis.server.impl.";
+
+    private final RaftServer server;
+    private final Method getTransfer;
+    private final Method complete;
+    private final Constructor<?> failure;
+
+    FailedTransfers(RaftServer server) {
+        this.server = server;
+        try {
+            Class<?> result = Class.forName(PACKAGE + "TransferLeadership$Result");
+            getTransfer = Class.forName(PACKAGE + "RaftServerImpl").getDeclaredMethod("getTransferLeadership");
+            complete = getTransfer.getReturnType().getDeclaredMethod("complete", result);
+            failure = result.getDeclaredConstructor(Throwable.class);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this version of Ratis has another TransferLeadership than 3.3", e);
+        }
+        getTransfer.setAccessible(true);
+        complete.setAccessible(true);
+        failure.setAccessible(true);
+    }
+
+    /** Ends the group's pending transfer, if it has one. */
+    void end(RaftGroupId group, Throwable cause) throws IOException, ReflectiveOperationException {
+        complete.invoke(getTransfer.invoke(server.getDivision(group)), failure.newInstance(cause));
+    }
+}
