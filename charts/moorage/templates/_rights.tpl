@@ -64,7 +64,7 @@ Kubernetes lets nobody grant a permission that they do not hold.
   verbs: [get, create, patch]
 {{- end -}}
 
-{{/* Permissions for objects without a namespace: zones of machines, and whether a StorageClass allows volume expansion. */}}
+{{/* Permissions for objects without a namespace: zones and cordons of machines, and whether a StorageClass allows volume expansion. */}}
 {{- define "moorage.clusterRights" -}}
 - apiGroups: [""]
   resources: [nodes]

@@ -80,7 +80,12 @@ public final class GroupSnapshot {
         return Members.ids(members());
     }
 
-    /** How many members the group has at full strength: while one is replaced, it may have one less than this odd number. */
+    /** Whether the group has one member too few or too many, as while one is replaced. Groups at rest have an odd number. */
+    public boolean isChangingMembers() {
+        return members().size() % 2 == 0;
+    }
+
+    /** How many members the group has at full strength. While it {@link #isChangingMembers}, the higher possible number. */
     public int replicationFactor() {
         return members().size() + 1 - members().size() % 2;
     }
@@ -189,7 +194,7 @@ public final class GroupSnapshot {
 
     /** Whether the group can store extents, in this number of replicas, of a volume whose home group is given. */
     public boolean canStoreFor(GroupSnapshot home, int replicas) {
-        return replicationFactor() == replicas && (id.equals(home.id) || isSharedDataGroup());
+        return !isChangingMembers() && replicationFactor() == replicas && (id.equals(home.id) || isSharedDataGroup());
     }
 
     /** Whether so many disks are full that no majority takes new data. */

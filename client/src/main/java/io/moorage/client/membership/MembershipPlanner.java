@@ -31,11 +31,13 @@ import java.util.Optional;
  * takes several plans:
  *
  * <pre>
- *   node silent or draining:     Prepare new replica -> Reconfigure old for new -> Remove the old replica
+ *   node draining:               Prepare new replica -> Reconfigure with it -> wait until it has all extents
+ *                                -> Reconfigure without the old replica -> Remove that
+ *   node silent:                 Prepare new replica -> Reconfigure old for new -> Remove the old replica
  *   node lost its disk or log:   Reconfigure without it -> Prepare new replica -> Reconfigure with it
  * </pre>
  *
- * <p>The second order matters. A node that lost its disk returns with the same name and address but a new node id.
+ * <p>The last order matters. A node that lost its disk returns with the same name and address but a new node id.
  * While its former self is still a member, the group sends messages to that address, and the new one would answer for
  * entries it does not have.
  *
@@ -115,7 +117,10 @@ public final class MembershipPlanner {
                             : new Blocked(
                                     group.id(), why + "; it joins again when a majority of the others is healthy"));
         }
-        boolean draining = isDraining(nodeId);
+        // A closed group without data is being removed anyway.
+        boolean draining = isDraining(nodeId)
+                && !hasSurplus(group)
+                && !(group.isClosed() && group.description().getExtentOwners() == 0);
         boolean silent = cluster.node(nodeId).isEmpty()
                 && cluster.silentFor().getOrDefault(nodeId, Duration.ZERO).compareTo(policy.replaceAfter()) > 0;
         if (!silent && !draining) {
@@ -130,6 +135,12 @@ public final class MembershipPlanner {
 
     /** Empty if the member is the leader, is draining, and every other member drains or is not healthy either. */
     private Optional<MembershipStep> replace(GroupSnapshot group, Member old, boolean draining, String why) {
+        if (group.members().size() == 1) {
+            // An upload that began before the move would have its only copy on the old node.
+            return Optional.of(new Blocked(
+                    group.id(),
+                    why + ", but the only replica of a group cannot move: set spec.replicas of its volumes to 3"));
+        }
         Optional<NodeReport> target = nodeForReplica(group);
         if (target.isEmpty()) {
             return Optional.of(new Blocked(
@@ -140,17 +151,19 @@ public final class MembershipPlanner {
             return Optional.of(new Blocked(
                     group.id(), why + "; its replica is replaced when a majority of the others is healthy"));
         }
-        if (draining && group.members().size() > 1 && isLeader(group, old.getNodeId())) {
+        if (draining && isLeader(group, old.getNodeId())) {
             return moveLeader(group, false, why);
         }
         NodeInfo info = target.get().info().orElseThrow();
         if (!isWaiting(group, info.getId())) {
             return Optional.of(prepare(group, target.get(), why));
         }
-        List<Member> members = group.members().stream()
-                .map(member ->
-                        member.getNodeId().equals(old.getNodeId()) ? Members.on(info, old.getPriority()) : member)
-                .toList();
+        List<Member> members = new ArrayList<>(group.members());
+        if (group.areAll(ReplicaHealth.HEALTHY)) {
+            members.add(Members.on(info, 0));
+        } else {
+            members.set(members.indexOf(old), Members.on(info, old.getPriority()));
+        }
         return Optional.of(new Reconfigure(group.id(), group.memberIds(), members, why));
     }
 
@@ -166,12 +179,12 @@ public final class MembershipPlanner {
      * then one on the node with the most replicas. Empty if none can be removed safely.
      */
     private Optional<MembershipStep> removeSurplus(GroupSnapshot group) {
-        int replicas = policy.replicas().applyAsInt(group.id());
-        if (group.members().size() <= replicas) {
+        if (!hasSurplus(group)) {
             return Optional.empty();
         }
+        int replicas = policy.replicas().applyAsInt(group.id());
         return group.memberIds().stream()
-                .filter(id -> !isLeader(group, id))
+                .filter(id -> !isLeader(group, id) && !isNeededForDrain(group, id))
                 .filter(id -> isSafeWithout(group, id) || group.areAll(ReplicaHealth.HEALTHY))
                 .min(Comparator.<String, Boolean>comparing(id -> group.is(ReplicaHealth.HEALTHY, id))
                         .thenComparing(id -> policy.takesReplicas(Members.nameOf(id)))
@@ -180,6 +193,20 @@ public final class MembershipPlanner {
                                 .orElse(0))
                         .thenComparing(Comparator.reverseOrder()))
                 .map(id -> without(group, id, "it has " + group.members().size() + " members and needs " + replicas));
+    }
+
+    private boolean hasSurplus(GroupSnapshot group) {
+        return group.members().size() > policy.replicas().applyAsInt(group.id());
+    }
+
+    /** During a drain, only a failed member may leave, or a draining one whose successor has all data. */
+    private boolean isNeededForDrain(GroupSnapshot group, String nodeId) {
+        if (group.memberIds().stream().noneMatch(this::isDraining) || !group.is(ReplicaHealth.VOTING, nodeId)) {
+            return false;
+        }
+        return !isDraining(nodeId)
+                || group.memberIds().stream()
+                        .anyMatch(id -> !id.equals(nodeId) && !group.is(ReplicaHealth.UP_TO_DATE, id));
     }
 
     /** Adds a member to a group that has too few: a node that already has an empty replica, or else the best one. */
@@ -191,7 +218,7 @@ public final class MembershipPlanner {
         String why = "it has " + group.members().size() + " of " + replicas + " members";
         Optional<NodeInfo> prepared = cluster.nodes().stream()
                 .flatMap(node -> node.info().stream())
-                .filter(node -> isWaiting(group, node.getId()))
+                .filter(node -> isWaiting(group, node.getId()) && !isDraining(node.getId()))
                 .findFirst();
         if (prepared.isEmpty()) {
             return nodeForReplica(group).map(node -> prepare(group, node, why));
@@ -222,7 +249,8 @@ public final class MembershipPlanner {
 
     private Optional<MembershipStep> removeLeftover(GroupSnapshot group) {
         return group.replicas().entrySet().stream()
-                .filter(replica -> !group.memberIds().contains(replica.getKey()) && isLeftover(replica.getValue()))
+                .filter(replica -> !group.memberIds().contains(replica.getKey()))
+                .filter(replica -> isLeftover(replica.getValue()) || isDraining(replica.getKey()))
                 .findFirst()
                 .map(replica -> remove(
                         group,

@@ -134,7 +134,7 @@ public final class RebalancePlanner {
                 .filter(member -> !crowdsZone(group, member.getNodeId(), to))
                 .max(Comparator.<Member>comparingInt(m -> replicasOn(m.getNodeId()))
                         .thenComparing(Member::getNodeId));
-        if (fullest.isEmpty()) {
+        if (fullest.isEmpty() || group.members().size() == 1) {
             return new Remove(
                     group.id(),
                     cluster.node(to).orElseThrow().address(),
@@ -147,8 +147,7 @@ public final class RebalancePlanner {
         // The steps that are planned after this one count the move as done.
         replicasOn.merge(from.getNodeId(), -1, Integer::sum);
         replicasOn.merge(to, 1, Integer::sum);
-        if (group.leaderId().equals(Optional.of(from.getNodeId()))
-                && group.members().size() > 1) {
+        if (group.leaderId().equals(Optional.of(from.getNodeId()))) {
             return leadElsewhere(group, why);
         }
         NodeInfo info = cluster.node(to).orElseThrow().info().orElseThrow();
@@ -205,7 +204,7 @@ public final class RebalancePlanner {
                 Comparator.comparingLong(group -> group.description().getStoredBytes());
         long freeBytes = cluster.node(to).orElseThrow().info().orElseThrow().getFreeBytes();
         return cluster.ledGroups().stream()
-                .filter(this::isSettled)
+                .filter(group -> isSettled(group) && group.members().size() > 1)
                 .filter(group ->
                         group.memberIds().contains(from) && group.replica(to).isEmpty())
                 .filter(group -> freeBytes > 2 * group.description().getStoredBytes())

@@ -69,7 +69,8 @@ public final class MisplacedExtents {
         Map<GroupId, Long> bytes = bytesByGroup(cluster, home.id(), volume);
         bytes.keySet()
                 .removeIf(id -> cluster.group(id)
-                        .filter(group -> group.replicationFactor() != replicas || group.isClosed())
+                        .filter(group ->
+                                !group.isChangingMembers() && group.replicationFactor() != replicas || group.isClosed())
                         .isEmpty());
         return bytes;
     }

@@ -84,6 +84,7 @@ public final class Relocation {
             for (Volume volume : volumes(home.id())) {
                 if (moved < plan.bytes()
                         && mayMove()
+                        && !to.isChangingMembers()
                         && home.replicasOf(volume) == to.replicationFactor()
                         && volume.getOwnerId() != 0
                         && MisplacedExtents.bytesByGroup(cluster, home.id(), volume)

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -163,13 +164,38 @@ class MembershipPlannerTest {
     }
 
     @Test
-    void onlyReplicaOfAGroupCanBeDrained() {
+    void drainingMemberStaysUntilItsSuccessorHasAllExtents() {
+        MembershipPolicy drain = new MembershipPolicy(group -> 3, Duration.ofMinutes(10), Set.of("c"), Set.of("c"));
+        ReplicaInfo.Builder four = leader().addMembers(Member.newBuilder().setNodeId("d.1"));
+        BiFunction<ReplicaInfo.Builder, ReplicaInfo.Builder, List<List<String>>> nextMembers = (a, d) -> plan(
+                        drain,
+                        Map.of(),
+                        node("a", "1", a),
+                        node("b", "1", ready()),
+                        node("c", "1", ready()),
+                        node("d", "1", d),
+                        node("e", "1", null))
+                .stream()
+                .map(step -> ((MembershipStep.Reconfigure) step)
+                        .members().stream().map(Member::getNodeId).toList())
+                .toList();
+
+        assertThat(nextMembers.apply(leader(), ready().clearMembers().setState(ReplicaState.REPLICA_STATE_JOINING)))
+                .containsExactly(List.of("a.1", "b.1", "c.1", "d.1"));
+        assertThat(nextMembers.apply(four, ready().setMissingExtents(3))).isEmpty();
+        assertThat(nextMembers.apply(four, ready())).containsExactly(List.of("a.1", "b.1", "d.1"));
+        assertThat(nextMembers.apply(four, ready().setState(ReplicaState.REPLICA_STATE_FAILED)))
+                .containsExactly(List.of("a.1", "b.1", "c.1"));
+    }
+
+    @Test
+    void drainOfTheOnlyReplicaIsReportedAsBlocked() {
         MembershipPolicy drain = new MembershipPolicy(group -> 1, Duration.ofMinutes(10), Set.of("a"), Set.of("a"));
         ReplicaInfo.Builder only =
                 leader().clearMembers().addMembers(Member.newBuilder().setNodeId("a.1"));
         assertThat(plan(drain, Map.of(), node("a", "1", only), node("b", "1", null)))
                 .singleElement()
-                .isInstanceOf(MembershipStep.Prepare.class);
+                .isInstanceOf(MembershipStep.Blocked.class);
     }
 
     @Test

@@ -3,7 +3,6 @@ package io.moorage.operator.cluster;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.moorage.client.cluster.ClusterSnapshot;
-import io.moorage.client.cluster.Members;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.operator.common.GoDuration;
@@ -20,7 +19,7 @@ import java.util.Optional;
  *
  * <p>One disk at a time, and only if every group has a healthy majority without it: so no data is given up that has no other copy.
  *
- * <p>The disk of a node that was emptied for {@link MachineDrains} is given up at once.
+ * <p>Where disks leave with drained machines ({@link MachineDrains}), those that no group uses any more are given up at once.
  *
  * @param pod to be deleted with the claim
  */
@@ -63,9 +62,7 @@ record DiskReplacement(PersistentVolumeClaim claim, Pod pod, String message) {
 
     /** A node without an id has never answered, so its disk may hold groups that the operator does not know. */
     private static boolean wasEmptied(NodeStatus node, StorageCluster cluster, ClusterSnapshot snapshot) {
-        return MachineDrains.deleteDisks(cluster)
-                && node.id() != null
-                && snapshot.memberIds().stream().map(Members::nameOf).noneMatch(node.name()::equals);
+        return MachineDrains.deleteDisks(cluster) && node.id() != null && MachineDrains.isUnused(node.name(), snapshot);
     }
 
     private static Optional<DiskReplacement> of(

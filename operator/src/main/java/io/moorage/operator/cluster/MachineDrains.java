@@ -4,10 +4,11 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.Members;
+import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.crds.CommonTypes.DeletionPolicy;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
-import io.moorage.operator.common.Names;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -23,11 +24,11 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>The disruption budget always refuses evictions. A drain evicts right after it cordons, before the operator could react.
  *   <li>A storage node on a cordoned machine moves its replicas to other nodes.
- *   <li>When it is empty, the budget no longer covers its pod, and the drain evicts it.
+ *   <li>When their successors have all data, the budget no longer covers its pod, and the drain evicts it.
  *   <li>The new pod cannot start, because its disk binds it to the cordoned machine. {@link DiskReplacement} deletes the claim.
  * </ol>
  *
- * <p>Uncordoning the machine cancels this at any step.
+ * <p>Uncordoning the machine cancels this until the claim is deleted.
  */
 final class MachineDrains {
     private static final Logger LOG = LoggerFactory.getLogger(MachineDrains.class);
@@ -60,6 +61,12 @@ final class MachineDrains {
         }
     }
 
+    /** Whether a storage node is no member of any group, and all members have all their data. */
+    static boolean isUnused(String node, ClusterSnapshot snapshot) {
+        return snapshot.memberIds().stream().map(Members::nameOf).noneMatch(node::equals)
+                && snapshot.ledGroups().stream().allMatch(group -> group.areAll(ReplicaHealth.HEALTHY));
+    }
+
     /**
      * @param draining names of the storage nodes that get no new replicas
      * @param canLoseNode whether every group can spare a member
@@ -72,7 +79,7 @@ final class MachineDrains {
         return new Evictions(
                 false,
                 draining.stream()
-                        .filter(node -> NodeCount.isEmpty(node, Names.ordinal(cluster, node), snapshot))
+                        .filter(node -> canLoseNode && isUnused(node, snapshot))
                         .sorted()
                         .toList());
     }

@@ -1,9 +1,11 @@
 package io.moorage.operator.cluster;
 
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.common.Names;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.util.HashSet;
@@ -32,7 +34,7 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
         if (target >= present) {
             return new NodeCount(target, Set.of(), Optional.empty());
         }
-        Optional<String> refusal = refusal(target, snapshot);
+        Optional<String> refusal = refusal(cluster, snapshot);
         if (refusal.isPresent()) {
             return new NodeCount(present, Set.of(), refusal);
         }
@@ -48,9 +50,10 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
         return new NodeCount(count, leaving, Optional.empty());
     }
 
-    private static Optional<String> refusal(int target, ClusterSnapshot snapshot) {
+    private static Optional<String> refusal(StorageCluster cluster, ClusterSnapshot snapshot) {
+        int target = cluster.getSpec().nodes();
         int mostMembers = snapshot.ledGroups().stream()
-                .mapToInt(group -> group.members().size())
+                .mapToInt(group -> replicas(cluster, group))
                 .max()
                 .orElse(0);
         if (mostMembers > target) {
@@ -62,6 +65,10 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
         List<NodeReport> removed = nodes.subList(staying.size(), nodes.size());
         long bytesToMove = removed.stream()
                 .flatMap(node -> node.replicas().stream())
+                // The successor of such a replica takes its space already.
+                .filter(replica -> snapshot.group(GroupId.of(replica.getGroupId()))
+                        .filter(group -> group.members().size() > replicas(cluster, group))
+                        .isEmpty())
                 .mapToLong(ReplicaInfo::getStoredBytes)
                 .sum();
         long freeBytes = staying.stream()
@@ -76,11 +83,20 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
                 : Optional.empty();
     }
 
+    /** How many members a group should have. During a drain it has one more. */
+    private static int replicas(StorageCluster cluster, GroupSnapshot group) {
+        return Optional.ofNullable(cluster.getStatus()).stream()
+                .flatMap(status -> status.groups().stream())
+                .filter(status -> status.id().equals(group.id().toString()))
+                .findFirst()
+                .map(status -> status.replicas())
+                .orElse(group.members().size());
+    }
+
     /** Whether a node answers, holds no replica, and is not a member of any group. */
-    static boolean isEmpty(String name, int ordinal, ClusterSnapshot snapshot) {
+    private static boolean isEmpty(String name, int ordinal, ClusterSnapshot snapshot) {
         boolean isMember = snapshot.memberIds().stream().anyMatch(id -> id.startsWith(name + "."));
-        boolean hasNoReplicas = ordinal >= 0
-                && ordinal < snapshot.nodes().size()
+        boolean hasNoReplicas = ordinal < snapshot.nodes().size()
                 && snapshot.nodes().get(ordinal).reachable()
                 && snapshot.nodes().get(ordinal).replicas().isEmpty();
         // Only a leader knows all members for certain.

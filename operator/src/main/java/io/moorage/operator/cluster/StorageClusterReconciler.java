@@ -88,7 +88,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link RollingUpdate} deletes at most one outdated pod, and only while all groups are at full strength. Nodes of
  *       versions before TLS restart all at once.
  *   <li>{@link ExtentTasks} keeps the extents that groups store for each other in order, and moves some to emptier disks.
- *   <li>{@link DiskReplacement} gives up a disk that was lost with its machine.
+ *   <li>{@link DiskReplacement} gives up a disk whose machine was lost or drained.
  *   <li>{@link DeletedVolumes} deletes data whose Volume or Snapshot was deleted.
  *   <li>{@link NodeAutoscaler} changes spec.nodes, and only while nothing else changes.
  * </ol>

@@ -21,13 +21,13 @@ class MachineDrainsTest {
 
     @Test
     void onlyEmptyDrainingNodesMayBeEvictedIfDisksAreDeleted() {
-        assertThat(evictions(DeletionPolicy.DELETE, "main-node-2", "main-node-3", "misspelled"))
+        assertThat(evictions(DeletionPolicy.DELETE, "main-node-2", "main-node-3"))
                 .isEqualTo(new Evictions(false, List.of("main-node-3")));
     }
 
     @Test
-    void silentNodeDoesNotCountAsEmpty() {
-        nodes.silent(3);
+    void noNodeIsEvictedWhileAMemberIsMissing() {
+        nodes.silent(2);
         assertThat(evictions(DeletionPolicy.DELETE, "main-node-3").exemptNodes())
                 .isEmpty();
     }

@@ -3,7 +3,10 @@ package io.moorage.node.raft.ratis;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
+import java.util.Optional;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -19,6 +22,7 @@ final class FailedTransfers {
 
     private final RaftServer server;
     private final Method getTransfer;
+    private final Method getTarget;
     private final Method complete;
     private final Constructor<?> failure;
 
@@ -27,18 +31,28 @@ final class FailedTransfers {
         try {
             Class<?> result = Class.forName(PACKAGE + "TransferLeadership$Result");
             getTransfer = Class.forName(PACKAGE + "RaftServerImpl").getDeclaredMethod("getTransferLeadership");
+            getTarget = getTransfer.getReturnType().getDeclaredMethod("getTransferee");
             complete = getTransfer.getReturnType().getDeclaredMethod("complete", result);
             failure = result.getDeclaredConstructor(Throwable.class);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("this version of Ratis has another TransferLeadership than 3.3", e);
         }
         getTransfer.setAccessible(true);
+        getTarget.setAccessible(true);
         complete.setAccessible(true);
         failure.setAccessible(true);
     }
 
-    /** Ends the group's pending transfer, if it has one. */
-    void end(RaftGroupId group, Throwable cause) throws IOException, ReflectiveOperationException {
-        complete.invoke(getTransfer.invoke(server.getDivision(group)), failure.newInstance(cause));
+    /** Ends the transfer that sent a request, if it is still pending. */
+    void end(RaftRpcRequestProto request, Throwable cause) {
+        try {
+            Object transfer = getTransfer.invoke(server.getDivision(
+                    RaftGroupId.valueOf(request.getRaftGroupId().getId())));
+            if (getTarget.invoke(transfer).equals(Optional.of(RaftPeerId.valueOf(request.getReplyId())))) {
+                complete.invoke(transfer, failure.newInstance(cause));
+            }
+        } catch (IOException | ReflectiveOperationException e) {
+            cause.addSuppressed(e);
+        }
     }
 }

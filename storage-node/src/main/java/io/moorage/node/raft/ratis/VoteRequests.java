@@ -63,10 +63,7 @@ final class VoteRequests implements InvocationHandler {
             return method.invoke(transport, arguments);
         } catch (InvocationTargetException e) {
             if (arguments != null && arguments[0] instanceof StartLeaderElectionRequestProto request) {
-                failedTransfers.end(
-                        RaftGroupId.valueOf(
-                                request.getServerRequest().getRaftGroupId().getId()),
-                        e.getCause());
+                failedTransfers.end(request.getServerRequest(), e.getCause());
             }
             throw e.getCause();
         }
