@@ -77,6 +77,11 @@ public final class Maintenance {
                         .orElse("; found no object lock");
     }
 
+    /** Does only the first step of {@link #run}, which needs no lock of the repository. */
+    public void extendObjectLocks(Instant previous, Instant now) throws IOException {
+        packs.extendObjectLocks(now, rotation(previous, now));
+    }
+
     /** Selects the files whose day of the cycle is after that of {@code previous}, up to today. Days begin at midnight UTC. */
     static Rotation rotation(Instant previous, Instant now) {
         long today = LocalDate.ofInstant(now, ZoneOffset.UTC).toEpochDay();

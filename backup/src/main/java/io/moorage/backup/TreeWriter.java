@@ -6,8 +6,10 @@ import io.moorage.backup.repository.Repository;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -16,25 +18,36 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Writes entries, which come in byte order of their keys, as trees. Only the directories of the present key are in memory. A directory
+ * Writes entries, which come in byte order of their keys, as trees. A directory
  * with thousands of files is cut into portions, where the hash of a name says so: a file that is added then changes one portion only, and
- * the others are not stored again. Not thread-safe.
+ * the others are not stored again.
+ *
+ * <p>A directory can be written only when its files are copied. Closed directories therefore wait in a queue, so that the files of the
+ * next ones are copied meanwhile. Only these and the directories of the present key are in memory. Not thread-safe.
  */
 final class TreeWriter {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int MIN_PORTION = 2000;
     private static final int MAX_PORTION = 16_000;
     private static final int PORTION_MASK = 1023;
+    /** Closed directories wait until they and their files are more than this. */
+    private static final int MAX_WAITING_NODES = 1000;
 
     private final Repository repository;
     /** From the volume's top directory to that of the present key. */
     private final List<Directory> open = new ArrayList<>();
+
+    /** Directories that are not written yet. Each comes after its subdirectories. */
+    private final Deque<Directory> closed = new ArrayDeque<>();
+
+    private int waitingNodes;
 
     private static final class Directory {
         private final String part;
         private Entry entry;
         private final List<CompletableFuture<TreeNode>> nodes = new ArrayList<>();
         private final List<TreeNode> portions = new ArrayList<>();
+        private final CompletableFuture<TreeNode> written = new CompletableFuture<>();
 
         Directory(String part) {
             this.part = part;
@@ -81,8 +94,19 @@ final class TreeWriter {
     private void leave(int depth) throws IOException {
         while (open.size() > depth) {
             Directory done = open.remove(open.size() - 1);
-            TreeNode node = TreeNode.directory(KeyNames.encode(done.part), done.entry, write(done));
-            add(current(), done.part, CompletableFuture.completedFuture(node));
+            closed.add(done);
+            waitingNodes += 1 + done.nodes.size();
+            writeClosed(MAX_WAITING_NODES);
+            add(current(), done.part, done.written);
+        }
+    }
+
+    /** Writes the oldest closed directories until at most so many nodes wait. Blocks until their files are copied. */
+    private void writeClosed(int remainingNodes) throws IOException {
+        while (waitingNodes > remainingNodes) {
+            Directory oldest = closed.remove();
+            waitingNodes -= 1 + oldest.nodes.size();
+            oldest.written.complete(TreeNode.directory(KeyNames.encode(oldest.part), oldest.entry, write(oldest)));
         }
     }
 
@@ -90,6 +114,7 @@ final class TreeWriter {
         directory.nodes.add(node);
         int size = directory.nodes.size();
         if (size >= MAX_PORTION || size >= MIN_PORTION && (part.hashCode() & PORTION_MASK) == 0) {
+            writeClosed(0);
             endPortion(directory);
         }
     }
@@ -139,6 +164,7 @@ final class TreeWriter {
     /** Ends the volume. @return its top directory */
     TreeNode finish(String name) throws IOException {
         leave(1);
+        writeClosed(0);
         return TreeNode.directory(name, null, write(current()));
     }
 

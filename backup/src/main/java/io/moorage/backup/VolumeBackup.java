@@ -58,8 +58,8 @@ public final class VolumeBackup {
     /** What a thread reads of a long file. */
     private static final long RUN_BYTES = 256L << 20;
 
-    /** Threads for short files. Each may hold a pack of up to 8 MiB while it waits for the target. */
-    private static final int THREADS = 2;
+    /** Threads for short files. Their reads share messages to the storage node. */
+    private static final int THREADS = 16;
 
     private static final int ATTEMPTS = 4;
     /** More unreadable files mean that the cluster has a problem, and not the files. */
@@ -203,7 +203,7 @@ public final class VolumeBackup {
                 .map(KeyedNode::node)
                 .filter(file -> file.hasVersionOf(entry))
                 .map(TreeNode::content)
-                .filter(blobs -> blobs.stream().allMatch(repository::contains));
+                .filter(blobs -> blobs.stream().allMatch(blob -> repository.contains(BlobType.DATA, blob)));
     }
 
     /** Stores the content of a file. @return its blobs, later; null if the file cannot be read */

@@ -32,7 +32,7 @@ public final class VolumeRestore {
     private static final CallOptions OPTIONS = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(60));
     private static final int PAGE = 1000;
     /** Threads for short files. Their writes share rounds of consensus. */
-    private static final int THREADS = 16;
+    private static final int THREADS = 32;
 
     private final Repository repository;
     private final StoredBackup backup;

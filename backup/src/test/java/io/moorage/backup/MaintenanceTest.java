@@ -2,6 +2,7 @@ package io.moorage.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.backup.repository.BlobType;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.Repository.Access;
@@ -18,19 +19,27 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class MaintenanceTest {
-    @Test
-    void pruningKeepsADirectoryWhoseTreeIsAlsoTheContentOfAFile(@TempDir Path directory) throws Exception {
+    /** Earlier releases stored such a blob only once, with either type. */
+    @ParameterizedTest
+    @EnumSource(BlobType.class)
+    void pruningKeepsADirectoryWhoseTreeIsAlsoTheContentOfAFile(BlobType type, @TempDir Path directory)
+            throws Exception {
         TargetLocation location =
                 new TargetLocation(directory.toUri().toString(), Optional.empty(), Optional.empty(), Map.of());
         byte[] content = {1, 2, 3};
         String blob;
+        String shared;
         try (Repository repository = Repository.open(location, "key", Access.APPEND)) {
             Entry entry = Entry.getDefaultInstance();
             TreeWriter trees = new TreeWriter(repository);
             blob = repository.save(BlobType.DATA, content, content.length);
-            String shared = trees.finish(List.of(TreeNode.file("inner", entry, List.of(blob))));
+            byte[] tree = new ObjectMapper()
+                    .writeValueAsBytes(Map.of("nodes", List.of(TreeNode.file("inner", entry, List.of(blob)))));
+            shared = repository.save(type, tree, tree.length);
             String top = trees.finish(
                     List.of(TreeNode.file("a", entry, List.of(shared)), TreeNode.directory("b", null, shared)));
             repository.saveBackup(new StoredBackup(
@@ -40,6 +49,7 @@ class MaintenanceTest {
             new Maintenance(repository).run(Set.of(), Instant.EPOCH, Instant.EPOCH, 1);
         }
         try (Repository repository = Repository.open(location, "key", Access.INSPECT)) {
+            assertThat(repository.contains(type, shared)).isTrue();
             assertThat(repository.load(blob)).isEqualTo(content);
         }
     }

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class TreesTest {
@@ -82,6 +83,26 @@ class TreesTest {
         assertThat(portionsBefore).hasSizeGreaterThan(5);
         portionsAfter.removeAll(portionsBefore);
         assertThat(portionsAfter).as("new portions").hasSizeBetween(1, 2);
+    }
+
+    @Test
+    @Timeout(30)
+    void laterDirectoriesDoNotWaitForAFileThatIsBeingCopied() throws IOException {
+        TreeWriter writer = new TreeWriter(repository);
+        TreeNode file = TreeNode.file("f", Entry.getDefaultInstance(), List.of());
+        CompletableFuture<TreeNode> slow = new CompletableFuture<>();
+        writer.addFile("0/f", slow);
+        // Enough to overflow the queue, and to cut the top directory into portions.
+        for (int i = 10_000; i < 14_000; i++) {
+            writer.addFile(i + "-" + Integer.toHexString(i * 7919) + "/f", CompletableFuture.completedFuture(file));
+            if (i == 10_100) {
+                slow.complete(file);
+            }
+        }
+        TreeNode top = writer.finish("v");
+        repository.flush();
+        assertThat(read(top, "")).hasSize(4001).startsWith("0/f").isSorted();
+        assertThat(TreeReader.nodes(repository, top.subtree()).get(0).name()).startsWith(KeyNames.PORTION);
     }
 
     private List<String> portions(TreeNode top) throws IOException {

@@ -52,6 +52,7 @@ class VolumeBackupTest {
 
     private InProcessCluster cluster;
     private VolumeStore photos;
+    private double bytesPerSecond = 1e9;
     private final Map<String, byte[]> files = new TreeMap<>();
 
     @BeforeEach
@@ -68,6 +69,10 @@ class VolumeBackupTest {
     private void put(String key, int size) throws IOException {
         byte[] content = new byte[size];
         new Random(key.hashCode() + size).nextBytes(content);
+        put(key, content);
+    }
+
+    private void put(String key, byte[] content) throws IOException {
         PutOptions options = new PutOptions(
                 key,
                 "text/plain",
@@ -77,7 +82,7 @@ class VolumeBackupTest {
                         .build()),
                 Precondition.getDefaultInstance(),
                 List::of);
-        photos.put(options, new ByteArrayInputStream(content), size, CallOptions.DEFAULT);
+        photos.put(options, new ByteArrayInputStream(content), content.length, CallOptions.DEFAULT);
         files.put(key, content);
     }
 
@@ -107,7 +112,7 @@ class VolumeBackupTest {
                 .getPin()
                 .getPin()
                 .getVersion();
-        VolumeBackup backup = new VolumeBackup(photos, repository, version, 1e9, progress -> {});
+        VolumeBackup backup = new VolumeBackup(photos, repository, version, bytesPerSecond, progress -> {});
         backup.run(Instant.now(), "main", "kind: Volume\n", List.of());
         return backup.progress();
     }
@@ -262,6 +267,17 @@ class VolumeBackupTest {
     }
 
     @Test
+    void backupIsThrottled() throws Exception {
+        put("three-pieces", 3 << 20);
+        bytesPerSecond = 1 << 20;
+        try (Repository repository = open()) {
+            long start = System.nanoTime();
+            back(repository, "slow");
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofSeconds(2));
+        }
+    }
+
+    @Test
     void resticReadsTheRepository() throws Exception {
         for (int i = 0; i < 50; i++) {
             put("many/" + i, 10);
@@ -272,7 +288,10 @@ class VolumeBackupTest {
         }
         put("many/50", 10);
         try (Repository repository = open()) {
-            assertThat(back(repository, "second").copiedBytes()).isEqualTo(10);
+            // Restic finds blobs by type and hash, so a file with the bytes of a tree needs its own blob.
+            byte[] tree = repository.load(repository.backups().get(0).tree());
+            put("same-as-a-tree", tree);
+            assertThat(back(repository, "second").copiedBytes()).isEqualTo(10 + tree.length);
             checkRestored(new VolumeRestore(repository, repository.backups().get(1)), "restored", files);
         }
         try (Repository repository = open(Access.MAINTAIN)) {

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where the blobs of a repository are. A hash table in arrays, because a repository may have millions: each takes about 50 bytes. The
- * first 128 bits of its SHA-256 identify a blob. Thread-safe.
+ * Where the blobs of a repository are. A hash table in arrays, because a repository may have millions: each takes about 50 bytes. Its
+ * type and the first 128 bits of its SHA-256 identify a blob. As in restic, a tree and a file with the same bytes are two blobs. Thread-safe.
  */
 final class BlobIndex {
     /**
@@ -28,19 +28,19 @@ final class BlobIndex {
     private int[] places = new int[FIELDS * 1024];
     /** Places of marked blobs. Valid until a blob is added. */
     private final BitSet marked = new BitSet();
-    /** Places of walked trees. A mark does not imply this: a file with the same bytes as a tree shares its blob. */
+    /** Places of walked trees. A mark does not imply this: marking a file marks a tree with the same bytes. */
     private final BitSet walked = new BitSet();
 
     private int size;
     private final List<String> packs = new ArrayList<>();
 
     /** Adds a blob that is being stored; returns false if it is known already. */
-    synchronized boolean add(String blob) {
-        int slot = slot(blob);
+    synchronized boolean add(BlobType type, String blob) {
+        int slot = slot(type, blob);
         if (isUsed(slot)) {
             return false;
         }
-        ids[2 * slot] = high(blob);
+        ids[2 * slot] = high(type, blob);
         ids[2 * slot + 1] = low(blob);
         size++;
         if (3 * size > ids.length) {
@@ -53,8 +53,8 @@ final class BlobIndex {
     synchronized void put(String pack, List<PackedBlob> blobs) {
         packs.add(pack);
         for (PackedBlob blob : blobs) {
-            add(blob.id());
-            int place = FIELDS * slot(blob.id());
+            add(blob.type(), blob.id());
+            int place = FIELDS * slot(blob.type(), blob.id());
             places[place] = packs.size();
             places[place + 1] = blob.offset();
             places[place + 2] = blob.length();
@@ -62,8 +62,13 @@ final class BlobIndex {
         }
     }
 
-    synchronized Optional<Location> find(String blob) {
-        int slot = slot(blob);
+    /** Finds a blob of either type. Earlier releases stored equal bytes only under the type that came first. */
+    Optional<Location> find(String blob) {
+        return find(BlobType.DATA, blob).or(() -> find(BlobType.TREE, blob));
+    }
+
+    synchronized Optional<Location> find(BlobType type, String blob) {
+        int slot = slot(type, blob);
         int place = FIELDS * slot;
         return isUsed(slot) && places[place] > 0
                 ? Optional.of(new Location(
@@ -72,30 +77,35 @@ final class BlobIndex {
     }
 
     /** Forgets where a blob is, because it cannot be read there. */
-    synchronized void forget(String blob) {
-        places[FIELDS * slot(blob)] = 0;
+    synchronized void forget(PackedBlob blob) {
+        places[FIELDS * slot(blob.type(), blob.id())] = 0;
     }
 
     /** Whether a blob is to be read from this pack; another one may have it too. */
-    boolean isIn(String pack, String blob) {
-        return find(blob).filter(place -> place.pack().equals(pack)).isPresent();
+    boolean isIn(String pack, PackedBlob blob) {
+        return find(blob.type(), blob.id())
+                .filter(place -> place.pack().equals(pack))
+                .isPresent();
     }
 
+    /** Marks the blobs of both types, because {@link #find(String)} may return either. */
     synchronized void mark(String blob) {
-        marked.set(slot(blob));
+        for (BlobType type : BlobType.values()) {
+            marked.set(slot(type, blob));
+        }
     }
 
     /** Marks a blob, and returns whether it was not marked as a tree before. */
     synchronized boolean markTree(String blob) {
-        int slot = slot(blob);
+        int slot = slot(isUsed(slot(BlobType.TREE, blob)) ? BlobType.TREE : BlobType.DATA, blob);
         boolean isNew = !walked.get(slot);
         walked.set(slot);
-        marked.set(slot);
+        mark(blob);
         return isNew;
     }
 
-    synchronized boolean isMarked(String blob) {
-        return marked.get(slot(blob));
+    synchronized boolean isMarked(PackedBlob blob) {
+        return marked.get(slot(blob.type(), blob.id()));
     }
 
     synchronized List<String> packs() {
@@ -103,8 +113,8 @@ final class BlobIndex {
     }
 
     /** Returns where the blob is in the table, or the free place that it would get. */
-    private int slot(String blob) {
-        return slot(high(blob), low(blob));
+    private int slot(BlobType type, String blob) {
+        return slot(high(type, blob), low(blob));
     }
 
     private int slot(long high, long low) {
@@ -142,8 +152,8 @@ final class BlobIndex {
         }
     }
 
-    private static long high(String blob) {
-        return HexFormat.fromHexDigitsToLong(blob, 0, 16);
+    private static long high(BlobType type, String blob) {
+        return HexFormat.fromHexDigitsToLong(blob, 0, 16) ^ type.ordinal();
     }
 
     private static long low(String blob) {

@@ -66,8 +66,8 @@ public final class PackMaintenance {
                             && !digest(pack.id()).equals(pack.id())) {
                 damaged.add(pack.id());
                 for (PackedBlob blob : pack.blobs()) {
-                    if (index.isIn(pack.id(), blob.id()) && !(exists && isReadable(blob))) {
-                        index.forget(blob.id());
+                    if (index.isIn(pack.id(), blob) && !(exists && isReadable(blob))) {
+                        index.forget(blob);
                     }
                 }
             }
@@ -77,7 +77,7 @@ public final class PackMaintenance {
 
     private boolean isReadable(PackedBlob blob) throws IOException {
         try {
-            repository.load(blob.id());
+            repository.load(blob);
             return true;
         } catch (RepositoryException e) {
             return false;
@@ -138,21 +138,22 @@ public final class PackMaintenance {
     }
 
     /** Returns the packs that the new index lists. */
-    private Set<String> replaceIndex(Predicate<String> isNeeded) throws IOException {
+    private Set<String> replaceIndex(Predicate<PackedBlob> isNeeded) throws IOException {
         BlobIndex copied = new BlobIndex();
         PackWriter writer = new PackWriter(repository, files, copied);
         Set<String> listed = new HashSet<>();
         forEachPack(pack -> {
             List<PackedBlob> needed = pack.blobs().stream()
-                    .filter(blob -> isNeeded.test(blob.id()) && index.isIn(pack.id(), blob.id()))
+                    .filter(blob -> isNeeded.test(blob) && index.isIn(pack.id(), blob))
                     .toList();
-            boolean mayHaveLastCopy = pack.blobs().stream().anyMatch(blob -> !repository.contains(blob.id()));
+            boolean mayHaveLastCopy =
+                    pack.blobs().stream().anyMatch(blob -> !repository.contains(blob.type(), blob.id()));
             if (!damaged.contains(pack.id()) && (mayHaveLastCopy || 2 * bytes(needed) > bytes(pack.blobs()))) {
                 writer.addToIndex(pack);
                 listed.add(pack.id());
             } else {
                 for (PackedBlob blob : needed) {
-                    byte[] content = repository.load(blob.id());
+                    byte[] content = repository.load(blob);
                     writer.save(blob.type(), content, content.length);
                 }
             }

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
 
 /**
  * Compresses and encrypts blobs, collects them in packs, and lists written packs in index files. Thread-safe; the thread that fills a
@@ -19,6 +20,9 @@ final class PackWriter {
 
     private static final int INDEXED_PACKS = 64;
 
+    /** Full packs that are written at once. Each takes up to 8 MiB. */
+    static final int MAX_UPLOADS = 4;
+
     /** The blobs of a pack, as an index file lists them. */
     record IndexedPack(String id, List<PackedBlob> blobs) {}
 
@@ -28,6 +32,7 @@ final class PackWriter {
     private final RepositoryFiles files;
     private final BlobIndex index;
     private final Map<BlobType, Pack> open = new EnumMap<>(BlobType.class);
+    private final Semaphore uploads = new Semaphore(MAX_UPLOADS);
     private List<IndexedPack> unindexed = new ArrayList<>();
 
     /** @param index blobs that need not be stored again; written blobs are added to it */
@@ -40,7 +45,7 @@ final class PackWriter {
     /** Stores a blob, unless there is an equal one. @return its id */
     String save(BlobType type, byte[] content, int length) throws IOException {
         String id = RepositoryFiles.sha256(content, length);
-        if (!index.add(id)) {
+        if (!index.add(type, id)) {
             return id;
         }
         byte[] exact = length == content.length ? content : Arrays.copyOf(content, length);
@@ -52,21 +57,30 @@ final class PackWriter {
             Pack pack = open.computeIfAbsent(type, Pack::new);
             pack.add(id, encrypted, isSmaller ? length : 0);
             if (pack.isFull()) {
+                // Waits within the monitor, so that no thread fills another pack meanwhile.
+                uploads.acquireUninterruptibly();
                 full = open.remove(type);
             }
         }
         if (full != null) {
-            write(full);
+            IndexedPack written;
+            try {
+                written = write(full);
+            } finally {
+                // Before addToIndex, which needs the monitor.
+                uploads.release();
+            }
+            addToIndex(written);
         }
         return id;
     }
 
-    private void write(Pack pack) throws IOException {
+    private IndexedPack write(Pack pack) throws IOException {
         pack.finish(files.key());
         String name = RepositoryFiles.sha256(pack.content(), pack.length());
         files.target().write(Pack.path(name), pack.content(), pack.length());
         index.put(name, pack.blobs());
-        addToIndex(new IndexedPack(name, pack.blobs()));
+        return new IndexedPack(name, pack.blobs());
     }
 
     /** Lists a stored pack in the next index file. */
@@ -90,7 +104,7 @@ final class PackWriter {
     /** Writes the packs that are not full, and their index. Call it when no other thread saves blobs. */
     synchronized void flush() throws IOException {
         for (Pack pack : open.values()) {
-            write(pack);
+            addToIndex(write(pack));
         }
         open.clear();
         writeIndex();

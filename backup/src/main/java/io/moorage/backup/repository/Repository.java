@@ -1,18 +1,18 @@
 package io.moorage.backup.repository;
 
-import com.github.benmanes.caffeine.cache.Caffeine;
-import com.github.benmanes.caffeine.cache.LoadingCache;
 import com.github.luben.zstd.Zstd;
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import io.moorage.backup.repository.PackWriter.IndexFile;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,7 +62,12 @@ public final class Repository implements Closeable {
     private final Target target;
     private final BlobIndex index = new BlobIndex();
     private final PackWriter writer;
-    private final LoadingCache<Window, byte[]> windows;
+    /** Evicts the least recently used. Caffeine would prefer windows that were read often, which a restore has finished with. */
+    private final Cache<Window, byte[]> windows = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumSize(CACHED_WINDOWS)
+            .build();
+
     private final List<StoredBackup> backups = new ArrayList<>();
     private final List<String> indexFiles = new ArrayList<>();
     private final List<String> damagedFiles = new ArrayList<>();
@@ -72,7 +77,6 @@ public final class Repository implements Closeable {
         this.files = files;
         this.target = files.target();
         this.writer = new PackWriter(this, files, index);
-        this.windows = Caffeine.newBuilder().maximumSize(CACHED_WINDOWS).build(this::readWindow);
     }
 
     /**
@@ -149,7 +153,12 @@ public final class Repository implements Closeable {
         writer.flush();
     }
 
-    /** Whether the index lists a blob. */
+    /** Whether the index lists a blob with this type, as restic requires. */
+    public boolean contains(BlobType type, String blob) {
+        return index.find(type, blob).isPresent();
+    }
+
+    /** Whether the index lists a blob with any type, so that {@link #load(String)} finds it. */
     public boolean contains(String blob) {
         return index.find(blob).isPresent();
     }
@@ -160,7 +169,17 @@ public final class Repository implements Closeable {
      * @throws RepositoryException if it is missing or damaged
      */
     public byte[] load(String blob) throws IOException {
-        BlobIndex.Location location = find(blob);
+        return load(blob, index.find(blob));
+    }
+
+    /** Reads and verifies the blob of exactly this type. */
+    byte[] load(PackedBlob blob) throws IOException {
+        return load(blob.id(), index.find(blob.type(), blob.id()));
+    }
+
+    private byte[] load(String blob, Optional<BlobIndex.Location> found) throws IOException {
+        BlobIndex.Location location =
+                found.orElseThrow(() -> new RepositoryException("blob " + blob + " is missing in " + target));
         Optional<byte[]> stored = files.key().decrypt(read(location), 0, -1);
         byte[] content = stored.isEmpty() || location.rawLength() == 0
                 ? stored.orElse(null)
@@ -172,31 +191,26 @@ public final class Repository implements Closeable {
         return content;
     }
 
-    private BlobIndex.Location find(String blob) throws RepositoryException {
-        return index.find(blob).orElseThrow(() -> new RepositoryException("blob " + blob + " is missing in " + target));
-    }
-
     private byte[] read(BlobIndex.Location location) throws IOException {
         if (location.length() > SHORT_BYTES) {
             return target.read(Pack.path(location.pack()), location.offset(), location.length());
         }
-        byte[] window;
-        try {
-            window = windows.get(new Window(location.pack(), location.offset() / WINDOW_BYTES));
-        } catch (UncheckedIOException e) {
-            throw e.getCause();
-        }
+        byte[] window = readWindow(new Window(location.pack(), location.offset() / WINDOW_BYTES));
         int offset = Math.min(location.offset() % WINDOW_BYTES, window.length);
         return Arrays.copyOfRange(window, offset, Math.min(offset + location.length(), window.length));
     }
 
     /** Reads all short blobs that begin in a window. */
-    private byte[] readWindow(Window window) {
+    private byte[] readWindow(Window window) throws IOException {
         try {
-            return target.read(
-                    Pack.path(window.pack()), (long) window.number() * WINDOW_BYTES, WINDOW_BYTES + SHORT_BYTES);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            return windows.get(
+                    window,
+                    () -> target.read(
+                            Pack.path(window.pack()),
+                            (long) window.number() * WINDOW_BYTES,
+                            WINDOW_BYTES + SHORT_BYTES));
+        } catch (ExecutionException e) {
+            throw (IOException) e.getCause();
         }
     }
 

@@ -2,9 +2,11 @@ package io.moorage.backup.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.moorage.backup.repository.Repository.Access;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -13,6 +15,9 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Repositories on a target that fails, and that several processes use. */
@@ -25,6 +30,7 @@ class RepositoryTest {
 
     private static final class MemoryTarget implements Target {
         final Map<String, byte[]> files = new ConcurrentHashMap<>();
+        final AtomicInteger rangeReads = new AtomicInteger();
         volatile ChangeHook hook = name -> {};
 
         @Override
@@ -34,6 +40,7 @@ class RepositoryTest {
 
         @Override
         public byte[] read(String name, long offset, int length) throws IOException {
+            rangeReads.incrementAndGet();
             byte[] file = read(name).orElseThrow(() -> new RepositoryException(name + " is missing"));
             return Arrays.copyOfRange(file, (int) offset, Math.min(file.length, (int) offset + length));
         }
@@ -172,6 +179,45 @@ class RepositoryTest {
             try (Repository repository = open(Access.INSPECT)) {
                 assertThat(repository.load(needed)).hasSize(100);
             }
+        }
+    }
+
+    @Test
+    void slowTargetLimitsThePacksInMemory() throws Exception {
+        try (Repository repository = open(Access.APPEND)) {
+            Semaphore gate = new Semaphore(0);
+            target.hook = name -> gate.acquireUninterruptibly();
+            List<FutureTask<String>> saves = IntStream.range(0, PackWriter.MAX_UPLOADS + 1)
+                    .mapToObj(i -> new FutureTask<>(() -> save(repository, Pack.FULL_BYTES + i)))
+                    .toList();
+            List<Thread> threads = saves.stream().map(Thread::new).toList();
+            threads.forEach(Thread::start);
+            try {
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> threads.stream().allMatch(thread -> thread.getState() == Thread.State.WAITING));
+                assertThat(gate.getQueueLength()).isEqualTo(PackWriter.MAX_UPLOADS);
+            } finally {
+                gate.release(100);
+            }
+            for (FutureTask<String> save : saves) {
+                assertThat(repository.contains(save.get())).isTrue();
+            }
+        }
+    }
+
+    @Test
+    void neighbouringShortBlobsAreReadTogether() throws IOException {
+        try (Repository repository = open(Access.APPEND)) {
+            List<String> blobs = new ArrayList<>();
+            for (int i = 0; i < 600; i++) {
+                blobs.add(save(repository, 40_000 + i));
+            }
+            repository.flush();
+            // As in a restore, which reads directories and the files of several backups by turns.
+            for (int i = 0; i < 600; i++) {
+                repository.load(blobs.get(i % 3 * 200 + i / 3));
+            }
+            assertThat(target.rangeReads).as("reads of 23 MiB").hasValueLessThan(30);
         }
     }
 

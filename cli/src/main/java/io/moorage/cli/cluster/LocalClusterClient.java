@@ -34,6 +34,8 @@ public final class LocalClusterClient {
     private static final Duration KUBERNETES_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
     private static final long POLL_INTERVAL_MS = 100;
+    /** Listing the pods is expensive, and would slow down the backup or restore that the command waits for. */
+    private static final int POLLS_PER_PROCESS_CHECK = 50;
     /** Restarts during a wait after which it fails; the supervisor continues to restart the process. */
     private static final int MAX_RESTARTS = 2;
 
@@ -144,14 +146,16 @@ public final class LocalClusterClient {
      * @param failures reasons of any condition that end the wait
      */
     public JsonNode awaitOutcome(JsonNode resource, List<String> failures) throws IOException {
-        while (true) {
+        for (long polls = 1; ; polls++) {
             JsonNode present = get(path(resource));
             if (isTrue(present, "Ready")
                     || present.at("/status/conditions").findValuesAsText("reason").stream()
                             .anyMatch(failures::contains)) {
                 return present;
             }
-            checkProcesses();
+            if (polls % POLLS_PER_PROCESS_CHECK == 0) {
+                checkProcesses();
+            }
             pause();
         }
     }
