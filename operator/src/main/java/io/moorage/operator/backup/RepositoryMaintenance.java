@@ -24,7 +24,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Runs the daily {@link Maintenance} of a ScheduledBackup's repository, and decides which backups have expired. Thread-safe. */
+/**
+ * Runs the daily {@link Maintenance} of a ScheduledBackup's repository, and decides which backups have expired. While the maintenance
+ * waits for unfinished backups or for the repository's lock, object locks are still extended once a day. Thread-safe.
+ */
 final class RepositoryMaintenance {
     /** Tag of a backup in the repository: name of the schedule that made it. */
     static final String SCHEDULE_TAG = "schedule";
@@ -42,7 +45,11 @@ final class RepositoryMaintenance {
     private final RepositoryAccess repositories;
     private final CopyTasks tasks;
     private final EventRecorder events;
+    /** Start of the running maintenance; absent if the running task only extends object locks. */
     private final Map<String, Instant> startByUid = new ConcurrentHashMap<>();
+
+    /** The last day on which object locks were extended without a maintenance. */
+    private final Map<String, Instant> extensionDayByUid = new ConcurrentHashMap<>();
 
     RepositoryMaintenance(
             KubernetesClient kubernetes, RepositoryAccess repositories, CopyTasks tasks, EventRecorder events) {
@@ -52,44 +59,73 @@ final class RepositoryMaintenance {
         this.events = events;
     }
 
-    /** Starts the maintenance if none began today (UTC), or writes the result of one that has ended into the status. */
-    void step(ScheduledBackup schedule, ScheduledBackupStatusBuilder status, Instant now) {
+    /**
+     * Starts the maintenance if none began today (UTC), or writes the result of one that has ended into the status.
+     *
+     * @param hasStoredBackup whether the schedule has stored a backup, so that its repository exists
+     */
+    void step(ScheduledBackup schedule, ScheduledBackupStatusBuilder status, boolean hasStoredBackup, Instant now) {
         String uid = schedule.getMetadata().getUid();
         Optional<CopyTask> task = tasks.find(uid);
+        if (status.lastScheduleTime() == null || task.isPresent() && !task.get().isDone()) {
+            return;
+        }
+        boolean wasLocked = task.flatMap(CopyTask::failure)
+                .filter(LockedException.class::isInstance)
+                .isPresent();
         if (task.isPresent()) {
-            if (task.get().isDone()) {
-                report(schedule, status, task.get());
-                cancel(schedule);
+            tasks.end(uid);
+            Instant start = startByUid.remove(uid);
+            if (start == null) {
+                task.get().failure().ifPresent(failure -> reportExtensionFailure(schedule, status, failure));
+            } else if (!wasLocked) {
+                report(schedule, status, task.get(), start);
             }
-        } else if (status.lastScheduleTime() != null) {
-            Instant previous = Instant.parse(
-                    status.lastMaintenanceTime() == null
-                            ? schedule.getMetadata().getCreationTimestamp()
-                            : status.lastMaintenanceTime());
-            // The difference is negative after the clock was set back.
-            long days = Math.abs(
-                    ChronoUnit.DAYS.between(previous.truncatedTo(ChronoUnit.DAYS), now.truncatedTo(ChronoUnit.DAYS)));
-            boolean isIdle = status.lastScheduleTime().equals(status.lastSuccessfulTime());
-            if (days >= (isIdle ? 1 : MAX_POSTPONED_DAYS)) {
-                startByUid.put(uid, now);
-                tasks.start(uid, summary -> summary.accept(run(schedule, previous, now)));
-            }
+        }
+        Instant previous = Instant.parse(
+                status.lastMaintenanceTime() == null
+                        ? schedule.getMetadata().getCreationTimestamp()
+                        : status.lastMaintenanceTime());
+        Instant today = now.truncatedTo(ChronoUnit.DAYS);
+        // The difference is negative after the clock was set back.
+        long days = Math.abs(ChronoUnit.DAYS.between(previous.truncatedTo(ChronoUnit.DAYS), today));
+        boolean isIdle = status.lastScheduleTime().equals(status.lastSuccessfulTime());
+        if (!wasLocked && days >= (isIdle ? 1 : MAX_POSTPONED_DAYS)) {
+            startByUid.put(uid, now);
+            tasks.start(uid, summary -> summary.accept(run(schedule, previous, now)));
+        } else if (days >= 1 && !today.equals(extensionDayByUid.get(uid)) && hasStoredBackup) {
+            extensionDayByUid.put(uid, today);
+            tasks.start(uid, summary -> extendObjectLocks(schedule, previous, now));
         }
     }
 
     void cancel(ScheduledBackup schedule) {
-        tasks.end(schedule.getMetadata().getUid());
-        startByUid.remove(schedule.getMetadata().getUid());
+        String uid = schedule.getMetadata().getUid();
+        tasks.end(uid);
+        startByUid.remove(uid);
+        extensionDayByUid.remove(uid);
     }
 
-    private void report(ScheduledBackup schedule, ScheduledBackupStatusBuilder status, CopyTask task) {
-        if (task.failure().filter(LockedException.class::isInstance).isPresent()) {
-            return;
+    private void extendObjectLocks(ScheduledBackup schedule, Instant previous, Instant now) throws IOException {
+        try (Repository repository = repositories.open(
+                schedule.getMetadata().getNamespace(), schedule.getSpec().repository(), Repository.Access.INSPECT)) {
+            new Maintenance(repository).extendObjectLocks(previous, now);
         }
+    }
+
+    /** Keeps an earlier failure in the status, because it may name damaged files. */
+    private void reportExtensionFailure(
+            ScheduledBackup schedule, ScheduledBackupStatusBuilder status, Throwable failure) {
+        String why = "object locks, if the repository has any, were not extended: " + CopyTasks.explain(failure);
+        events.warning(schedule, FAILED, why);
+        if (status.maintenanceFailure() == null) {
+            status.maintenanceFailure(why);
+        }
+    }
+
+    private void report(ScheduledBackup schedule, ScheduledBackupStatusBuilder status, CopyTask task, Instant start) {
         Optional<String> failure = task.failure().map(CopyTasks::explain);
-        status.lastMaintenanceTime(
-                        startByUid.get(schedule.getMetadata().getUid()).toString())
-                .maintenanceFailure(failure.orElse(null));
+        status.lastMaintenanceTime(start.toString()).maintenanceFailure(failure.orElse(null));
         failure.ifPresentOrElse(
                 why -> events.warning(schedule, FAILED, why),
                 () -> events.normal(schedule, "Maintained", task.progress()));

@@ -163,7 +163,11 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
                 .max(Instant::compareTo)
                 .ifPresent(time -> status.lastSuccessfulTime(time.toString()));
         deleteOldRecords(runs);
-        maintenance.step(schedule, status, now);
+        boolean hasStoredBackup = status.lastSuccessfulTime() != null
+                || backups.stream()
+                        .anyMatch(backup ->
+                                backup.getStatus() != null && backup.getStatus().backupId() != null);
+        maintenance.step(schedule, status, hasStoredBackup, now);
         Explanation state = state(status, backups);
         boolean isReady = status.lastSuccessfulTime() != null
                 && status.lastSuccessfulTime().equals(status.lastScheduleTime());

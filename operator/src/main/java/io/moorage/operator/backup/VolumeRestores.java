@@ -105,7 +105,8 @@ public final class VolumeRestores {
         if (source == null) {
             tasks.end(uid);
             return new RestoreStep(
-                    RestoreState.COMPLETE, "spec.restoreFrom was removed: the volume has what was restored so far");
+                    RestoreState.COMPLETE,
+                    "spec.restoreFrom was removed, which ends the restore; files that were not restored yet are missing");
         }
         Optional<CopyTask> task = tasks.find(uid);
         if (task.isEmpty()) {

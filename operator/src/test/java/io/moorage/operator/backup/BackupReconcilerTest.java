@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
@@ -245,7 +246,21 @@ class BackupReconcilerTest {
         touch();
         await().atMost(PATIENCE)
                 .until(() -> Instant.parse(scheduled().nextScheduleTime()).isBefore(Instant.now()));
-        runNext();
+        Instant last = runNext();
+
+        // An incomplete run postpones the maintenance, but not the extension of object locks, which fails here.
+        await().atMost(PATIENCE).until(() -> {
+            touch();
+            return scheduled().lastMaintenanceTime().startsWith(last.toString().substring(0, 10));
+        });
+        String maintained = scheduled().lastMaintenanceTime();
+        kubernetes.delete(Secret.class, "backup-key");
+        later.set(later.get().plusDays(1));
+        touch();
+        await().atMost(PATIENCE)
+                .untilAsserted(
+                        () -> assertThat(scheduled().maintenanceFailure()).contains("object locks", "backup-key"));
+        assertThat(scheduled().lastMaintenanceTime()).isEqualTo(maintained);
     }
 
     /** Sets the clock to the next time of the schedule, and waits for its backups. */
