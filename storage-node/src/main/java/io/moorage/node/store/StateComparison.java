@@ -92,8 +92,10 @@ final class StateComparison {
             }
             byte[] value = reader.get(Family.HEAD, Keys.entry(volume, key));
             Entry present = value == null ? null : ApplyContext.parseEntry(value);
-            DifferingKey pair =
-                    new DifferingKey(key, entryAt(from, key, present, history), entryAt(to, key, present, history));
+            // The records of a key are sorted from new to old, and the cursor only moves forward.
+            Entry newer = entryAt(Math.max(from, to), key, present, history);
+            Entry older = entryAt(Math.min(from, to), key, present, history);
+            DifferingKey pair = from < to ? new DifferingKey(key, older, newer) : new DifferingKey(key, newer, older);
             if (!isSame(pair.from, pair.to)) {
                 if (found.size() == limits.keys || bytes > limits.recordBytes) {
                     return new Page(found, Keys.text(last));
@@ -102,7 +104,7 @@ final class StateComparison {
                 bytes += pair.recordBytes();
             }
             last = key;
-            history.seek(Keys.afterKey(volume, key));
+            advance(history, Keys.afterKey(volume, key));
             if (current != null && present != null) {
                 current.next();
             }
@@ -125,8 +127,22 @@ final class StateComparison {
         if (version == PRESENT || present != null && CurrentEntries.currentSince(present) <= version) {
             return present;
         }
-        history.seek(Keys.version(volume, key, version));
+        advance(history, Keys.version(volume, key, version));
         return EntryCursor.formerEntry(history, Keys.addition(volume, key), version);
+    }
+
+    /** Moves forward to the first record from the target on. Most keys have one record, and a step costs less than a seek. */
+    private static void advance(Cursor history, byte[] target) {
+        if (isBefore(history, target)) {
+            history.next();
+            if (isBefore(history, target)) {
+                history.seek(target);
+            }
+        }
+    }
+
+    private static boolean isBefore(Cursor history, byte[] target) {
+        return history.valid() && Arrays.compareUnsigned(history.key(), target) < 0;
     }
 
     /** Ignores versions, times and locks, so that a restored entry equals its original. Joining extents keeps the version. */

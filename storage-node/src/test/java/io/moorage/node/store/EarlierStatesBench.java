@@ -6,9 +6,12 @@ import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.DifferencePage;
 import io.moorage.protocol.v1.DifferenceQuery;
+import io.moorage.protocol.v1.ReleasePin;
 import io.moorage.protocol.v1.RestoreResult;
+import io.moorage.protocol.v1.SweepHistory;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -17,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures the CPU time of a snapshot, a difference and a restore in one store on RocksDB. It is not part of the test suite: run it with
+ * Measures the time of a snapshot, a difference and a restore in one store on RocksDB. It is not part of the test suite: run it with
  * {@code -Dtest=EarlierStatesBench}, and {@code -Dentries=N} for other than a million entries.
  */
 class EarlierStatesBench {
@@ -29,21 +32,35 @@ class EarlierStatesBench {
                 KeyValueStore records = RocksKeyValueStore.open(directory, resources)) {
             SingleVolume volume = new SingleVolume(records, GroupStore.NEWEST_FORMAT);
             volume.putAll(ENTRIES, EarlierStatesBench::key);
-            long snapshot = print("snapshot, version", () -> volume.snapshot("s"));
-            volume.putAll(ENTRIES / 100, i -> key(100 * i) + (i % 2 == 0 ? "" : "-added"));
-            records.flush();
-            try (StoreView view = volume.store.view()) {
-                for (int round = 0; round < 3; round++) {
-                    print("listing, keys", () -> list(view, snapshot));
-                    print("difference, keys", () -> compare(view, snapshot));
-                }
+            measure(volume, records, "adjacent", 1);
+            volume.apply(
+                    Command.newBuilder().setReleasePin(ReleasePin.newBuilder().setName("adjacent")));
+            Command.Builder sweep = Command.newBuilder()
+                    .setSweepHistory(SweepHistory.newBuilder().setLimit(10_000));
+            while (volume.apply(sweep).getSweep().getMore()) {
+                // Frees the records that the second difference would otherwise read too.
             }
+            long snapshot = measure(volume, records, "scattered", 100);
             print("restore, keys", () -> {
                 RestoreResult result =
                         volume.restore(snapshot, StoreLimits.MAX_RESTORED_KEYS).getRestore();
                 return result.getChanged() + result.getRemoved();
             });
         }
+    }
+
+    /** Takes a snapshot, changes or adds 1% of the keys, and compares. Returns the snapshot's version. @param stride distance between the changed keys */
+    private static long measure(SingleVolume volume, KeyValueStore records, String name, int stride) {
+        long snapshot = print("snapshot, version", () -> volume.snapshot(name));
+        volume.putAll(ENTRIES / 100, i -> key(stride * i) + (i % 2 == 0 ? "" : "-" + name));
+        records.flush();
+        try (StoreView view = volume.store.view()) {
+            for (int round = 0; round < 3; round++) {
+                print("listing, keys", () -> list(view, snapshot));
+                print("difference, " + name + " keys", () -> compare(view, snapshot));
+            }
+        }
+        return snapshot;
     }
 
     private static String key(int number) {
@@ -75,9 +92,12 @@ class EarlierStatesBench {
 
     private static long print(String name, LongSupplier step) {
         long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+        long start = System.nanoTime();
         long result = step.getAsLong();
         long nanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before;
-        System.out.printf("%s %d: %.1f ms%n", name, result, nanos / 1e6);
+        System.out.printf(
+                "%s %d: %.1f ms of CPU, %.1f ms elapsed%n",
+                name, result, nanos / 1e6, (System.nanoTime() - start) / 1e6);
         return result;
     }
 }
