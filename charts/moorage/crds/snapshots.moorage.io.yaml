@@ -20,6 +20,10 @@ spec:
       name: Volume
       priority: 0
       type: string
+    - jsonPath: .status.cluster
+      name: Cluster
+      priority: 0
+      type: string
     - jsonPath: .status.readyToUse
       name: ReadyToUse
       priority: 0
@@ -43,11 +47,26 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: "A read-only copy of a Volume at one moment. Creating it is instant, and it takes no space until the Volume changes."
+        description: "A read-only copy of a Volume at one moment, or of each Volume of a StorageCluster. Creating it is instant, and it takes no space until the Volume changes."
         properties:
           spec:
-            description: Desired state.
+            description: Desired state. Must have exactly one of volumeRef and clusterRef.
             properties:
+              clusterRef:
+                description: "StorageCluster of whose Volumes to take the snapshot, one after the other. Volumes that are newer than the Snapshot are left out. Cannot be changed."
+                properties:
+                  name:
+                    description: Name of the resource. It is in the same namespace.
+                    maxLength: 253
+                    minLength: 1
+                    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                    type: string
+                required:
+                - name
+                type: object
+                x-kubernetes-validations:
+                - message: "cannot be changed: make a new Snapshot"
+                  rule: self == oldSelf
               expireAfter:
                 description: "Time after which the Snapshot is deleted. If omitted, it is kept until it is deleted by hand. Must be a duration from 1m to 87600h, such as 720h."
                 maxLength: 32
@@ -70,9 +89,12 @@ spec:
                 x-kubernetes-validations:
                 - message: "cannot be changed: make a new Snapshot"
                   rule: self == oldSelf
-            required:
-            - volumeRef
             type: object
+            x-kubernetes-validations:
+            - message: must have exactly one of volumeRef and clusterRef
+              rule: has(self.volumeRef) != has(self.clusterRef)
+            - message: "cannot change between volumeRef and clusterRef: make a new Snapshot"
+              rule: has(self.clusterRef) == has(oldSelf.clusterRef)
           status:
             description: "Observed state, written by the operator."
             properties:
@@ -120,7 +142,7 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               creationTime:
-                description: When the snapshot was taken.
+                description: "When the snapshot was taken; with spec.clusterRef, that of the first Volume."
                 format: date-time
                 type: string
               entries:
@@ -147,7 +169,7 @@ spec:
                 pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                 x-kubernetes-int-or-string: true
               version:
-                description: "Version of the volume in the snapshot: the position in the Raft log at which it was taken."
+                description: "Version of the volume in the snapshot: the position in the Raft log at which it was taken. Absent with spec.clusterRef, as are group and volumeId."
                 type: integer
               volumeId:
                 description: Id of the volume in that group.
@@ -165,6 +187,10 @@ spec:
   - additionalPrinterColumns:
     - jsonPath: .spec.volumeRef.name
       name: Volume
+      priority: 0
+      type: string
+    - jsonPath: .status.cluster
+      name: Cluster
       priority: 0
       type: string
     - jsonPath: .status.readyToUse
@@ -192,11 +218,26 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: "A read-only copy of a Volume at one moment. Creating it is instant, and it takes no space until the Volume changes."
+        description: "A read-only copy of a Volume at one moment, or of each Volume of a StorageCluster. Creating it is instant, and it takes no space until the Volume changes."
         properties:
           spec:
-            description: Desired state.
+            description: Desired state. Must have exactly one of volumeRef and clusterRef.
             properties:
+              clusterRef:
+                description: "StorageCluster of whose Volumes to take the snapshot, one after the other. Volumes that are newer than the Snapshot are left out. Cannot be changed."
+                properties:
+                  name:
+                    description: Name of the resource. It is in the same namespace.
+                    maxLength: 253
+                    minLength: 1
+                    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                    type: string
+                required:
+                - name
+                type: object
+                x-kubernetes-validations:
+                - message: "cannot be changed: make a new Snapshot"
+                  rule: self == oldSelf
               expireAfter:
                 description: "Time after which the Snapshot is deleted. If omitted, it is kept until it is deleted by hand. Must be a duration from 1m to 87600h, such as 720h."
                 maxLength: 32
@@ -219,9 +260,12 @@ spec:
                 x-kubernetes-validations:
                 - message: "cannot be changed: make a new Snapshot"
                   rule: self == oldSelf
-            required:
-            - volumeRef
             type: object
+            x-kubernetes-validations:
+            - message: must have exactly one of volumeRef and clusterRef
+              rule: has(self.volumeRef) != has(self.clusterRef)
+            - message: "cannot change between volumeRef and clusterRef: make a new Snapshot"
+              rule: has(self.clusterRef) == has(oldSelf.clusterRef)
           status:
             description: "Observed state, written by the operator."
             properties:
@@ -269,7 +313,7 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               creationTime:
-                description: When the snapshot was taken.
+                description: "When the snapshot was taken; with spec.clusterRef, that of the first Volume."
                 format: date-time
                 type: string
               entries:
@@ -296,7 +340,7 @@ spec:
                 pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                 x-kubernetes-int-or-string: true
               version:
-                description: "Version of the volume in the snapshot: the position in the Raft log at which it was taken."
+                description: "Version of the volume in the snapshot: the position in the Raft log at which it was taken. Absent with spec.clusterRef, as are group and volumeId."
                 type: integer
               volumeId:
                 description: Id of the volume in that group.

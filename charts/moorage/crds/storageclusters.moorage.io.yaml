@@ -5395,6 +5395,69 @@ spec:
                     - message: "must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly"
                       rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
                 type: object
+              snapshots:
+                description: "Creates and deletes snapshots by a schedule, of each Volume that has no spec.snapshots of its own."
+                properties:
+                  keep:
+                    description: "Which snapshots of this schedule are kept; the others are deleted. Snapshots that were created by hand are never deleted. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."
+                    properties:
+                      daily:
+                        description: Number of days for which to keep the latest one. From 0 to 1000.
+                        maximum: 1000
+                        minimum: 0
+                        type: integer
+                      hourly:
+                        description: Number of hours for which to keep the latest one. From 0 to 1000.
+                        maximum: 1000
+                        minimum: 0
+                        type: integer
+                      last:
+                        description: Number of latest ones to keep. From 0 to 1000.
+                        maximum: 1000
+                        minimum: 0
+                        type: integer
+                      monthly:
+                        description: Number of months for which to keep the latest one. From 0 to 240.
+                        maximum: 240
+                        minimum: 0
+                        type: integer
+                      weekly:
+                        description: Number of weeks for which to keep the latest one. From 0 to 520.
+                        maximum: 520
+                        minimum: 0
+                        type: integer
+                      yearly:
+                        description: Number of years for which to keep the latest one. From 0 to 100.
+                        maximum: 100
+                        minimum: 0
+                        type: integer
+                    type: object
+                    x-kubernetes-validations:
+                    - message: "must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0"
+                      rule: (has(self.last) && self.last > 0) || (has(self.hourly) && self.hourly > 0) || (has(self.daily) && self.daily > 0) || (has(self.weekly) && self.weekly > 0) || (has(self.monthly) && self.monthly > 0) || (has(self.yearly) && self.yearly > 0)
+                  schedule:
+                    description: "When to create a snapshot, as a cron schedule. Must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly."
+                    maxLength: 128
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: "must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly"
+                      rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
+                  suspend:
+                    default: false
+                    description: "If true, no snapshots are created. Existing ones stay until they expire. Defaults to false."
+                    type: boolean
+                  timeZone:
+                    default: Etc/UTC
+                    description: "Time zone of the schedule: a name of the IANA database, such as Europe/Berlin. Defaults to Etc/UTC."
+                    maxLength: 64
+                    minLength: 1
+                    pattern: "^[A-Za-z0-9_+/-]+$"
+                    type: string
+                required:
+                - keep
+                - schedule
+                type: object
               storage:
                 default: {}
                 description: Disk of each storage node.
@@ -11254,6 +11317,69 @@ spec:
                     x-kubernetes-validations:
                     - message: "must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly"
                       rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
+                type: object
+              snapshots:
+                description: "Creates and deletes snapshots by a schedule, of each Volume that has no spec.snapshots of its own."
+                properties:
+                  keep:
+                    description: "Which snapshots of this schedule are kept; the others are deleted. Snapshots that were created by hand are never deleted. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."
+                    properties:
+                      daily:
+                        description: Number of days for which to keep the latest one. From 0 to 1000.
+                        maximum: 1000
+                        minimum: 0
+                        type: integer
+                      hourly:
+                        description: Number of hours for which to keep the latest one. From 0 to 1000.
+                        maximum: 1000
+                        minimum: 0
+                        type: integer
+                      last:
+                        description: Number of latest ones to keep. From 0 to 1000.
+                        maximum: 1000
+                        minimum: 0
+                        type: integer
+                      monthly:
+                        description: Number of months for which to keep the latest one. From 0 to 240.
+                        maximum: 240
+                        minimum: 0
+                        type: integer
+                      weekly:
+                        description: Number of weeks for which to keep the latest one. From 0 to 520.
+                        maximum: 520
+                        minimum: 0
+                        type: integer
+                      yearly:
+                        description: Number of years for which to keep the latest one. From 0 to 100.
+                        maximum: 100
+                        minimum: 0
+                        type: integer
+                    type: object
+                    x-kubernetes-validations:
+                    - message: "must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0"
+                      rule: (has(self.last) && self.last > 0) || (has(self.hourly) && self.hourly > 0) || (has(self.daily) && self.daily > 0) || (has(self.weekly) && self.weekly > 0) || (has(self.monthly) && self.monthly > 0) || (has(self.yearly) && self.yearly > 0)
+                  schedule:
+                    description: "When to create a snapshot, as a cron schedule. Must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly."
+                    maxLength: 128
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: "must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly"
+                      rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
+                  suspend:
+                    default: false
+                    description: "If true, no snapshots are created. Existing ones stay until they expire. Defaults to false."
+                    type: boolean
+                  timeZone:
+                    default: Etc/UTC
+                    description: "Time zone of the schedule: a name of the IANA database, such as Europe/Berlin. Defaults to Etc/UTC."
+                    maxLength: 64
+                    minLength: 1
+                    pattern: "^[A-Za-z0-9_+/-]+$"
+                    type: string
+                required:
+                - keep
+                - schedule
                 type: object
               storage:
                 default: {}

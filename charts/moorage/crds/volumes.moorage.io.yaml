@@ -507,7 +507,7 @@ spec:
                   messageExpression: "'cannot shrink from ' + string(oldSelf) + ' to ' + string(self) + ': sizes only grow'"
                   rule: quantity(string(self)).compareTo(quantity(string(oldSelf))) >= 0
               snapshots:
-                description: "Creates and deletes snapshots by a schedule. If omitted, there are no scheduled snapshots."
+                description: "Creates and deletes snapshots by a schedule. If omitted, spec.snapshots of the StorageCluster applies."
                 properties:
                   keep:
                     description: "Which snapshots of this schedule are kept; the others are deleted. Snapshots that were created by hand are never deleted. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."
@@ -1275,7 +1275,7 @@ spec:
                   messageExpression: "'cannot shrink from ' + string(oldSelf) + ' to ' + string(self) + ': sizes only grow'"
                   rule: quantity(string(self)).compareTo(quantity(string(oldSelf))) >= 0
               snapshots:
-                description: "Creates and deletes snapshots by a schedule. If omitted, there are no scheduled snapshots."
+                description: "Creates and deletes snapshots by a schedule. If omitted, spec.snapshots of the StorageCluster applies."
                 properties:
                   keep:
                     description: "Which snapshots of this schedule are kept; the others are deleted. Snapshots that were created by hand are never deleted. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."

@@ -14,3 +14,11 @@ spec:
   volumeRef:
     name: photos
   expireAfter: 30m
+---
+apiVersion: moorage.io/v1beta1
+kind: Snapshot
+metadata:
+  name: all-volumes
+spec:
+  clusterRef:
+    name: main

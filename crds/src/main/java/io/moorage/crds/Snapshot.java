@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
 import io.fabric8.crd.generator.annotation.AdditionalSelectableField;
-import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Condition;
@@ -22,7 +21,7 @@ import io.moorage.crds.CommonTypes.Reference;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 
-/** A read-only copy of a volume at one moment. */
+/** A read-only copy of a volume at one moment, or of each volume of a cluster. */
 @Group(Moorage.GROUP)
 @Version(Moorage.VERSION)
 @Plural("snapshots")
@@ -30,8 +29,9 @@ import java.util.List;
 @ShortNames("msnap")
 @Categories(Moorage.CATEGORY)
 @JsonClassDescription(
-        "A read-only copy of a Volume at one moment. Creating it is instant, and it takes no space until the Volume changes.")
+        "A read-only copy of a Volume at one moment, or of each Volume of a StorageCluster. Creating it is instant, and it takes no space until the Volume changes.")
 @AdditionalPrinterColumn(name = "Volume", jsonPath = ".spec.volumeRef.name", type = AdditionalPrinterColumn.Type.STRING)
+@AdditionalPrinterColumn(name = "Cluster", jsonPath = ".status.cluster", type = AdditionalPrinterColumn.Type.STRING)
 @AdditionalPrinterColumn(
         name = "ReadyToUse",
         jsonPath = ".status.readyToUse",
@@ -60,11 +60,21 @@ public class Snapshot extends CustomResource<Snapshot.SnapshotSpec, Snapshot.Sna
     /** Desired state of a Snapshot. */
     @RecordBuilder
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    @ValidationRule(
+            value = "has(self.volumeRef) != has(self.clusterRef)",
+            message = "must have exactly one of volumeRef and clusterRef")
+    @ValidationRule(
+            value = "has(self.clusterRef) == has(oldSelf.clusterRef)",
+            message = "cannot change between volumeRef and clusterRef: make a new Snapshot")
     public record SnapshotSpec(
             @JsonPropertyDescription("Volume of which to take the snapshot. Cannot be changed.")
-            @Required
             @ValidationRule(value = ValidationRules.IMMUTABLE, message = "cannot be changed: make a new Snapshot")
             Reference volumeRef,
+
+            @JsonPropertyDescription(
+                    "StorageCluster of whose Volumes to take the snapshot, one after the other. Volumes that are newer than the Snapshot are left out. Cannot be changed.")
+            @ValidationRule(value = ValidationRules.IMMUTABLE, message = "cannot be changed: make a new Snapshot")
+            Reference clusterRef,
 
             @JsonPropertyDescription(
                     "Time after which the Snapshot is deleted. If omitted, it is kept until it is deleted by hand.")
@@ -90,7 +100,7 @@ public class Snapshot extends CustomResource<Snapshot.SnapshotSpec, Snapshot.Sna
             Boolean readyToUse,
 
             @JsonPropertyDescription(
-                    "Version of the volume in the snapshot: the position in the Raft log at which it was taken.")
+                    "Version of the volume in the snapshot: the position in the Raft log at which it was taken. Absent with spec.clusterRef, as are group and volumeId.")
             Long version,
 
             @JsonPropertyDescription("Name of the StorageCluster that stores the snapshot.")
@@ -108,7 +118,7 @@ public class Snapshot extends CustomResource<Snapshot.SnapshotSpec, Snapshot.Sna
             @JsonPropertyDescription("Number of files, objects, keys and directories in the snapshot.")
             Long entries,
 
-            @JsonPropertyDescription("When the snapshot was taken.")
+            @JsonPropertyDescription("When the snapshot was taken; with spec.clusterRef, that of the first Volume.")
             String creationTime,
 
             @JsonPropertyDescription("When the Snapshot will be deleted. Absent if it does not expire.")

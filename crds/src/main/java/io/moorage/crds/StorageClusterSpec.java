@@ -119,6 +119,10 @@ public record StorageClusterSpec(
                 message = "must be a duration from 0s to 8760h, such as 24h")
         String keepDeletedFor,
 
+        @JsonPropertyDescription(
+                "Creates and deletes snapshots by a schedule, of each Volume that has no spec.snapshots of its own.")
+        VolumeSpec.SnapshotSchedule snapshots,
+
         @JsonPropertyDescription("How storage nodes restart after a change of image, config, resources or placement.")
         @Default("{}")
         UpdateStrategy updateStrategy,

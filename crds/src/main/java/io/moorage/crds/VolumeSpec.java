@@ -144,7 +144,7 @@ public record VolumeSpec(
         S3Settings s3,
 
         @JsonPropertyDescription(
-                "Creates and deletes snapshots by a schedule. If omitted, there are no scheduled snapshots.")
+                "Creates and deletes snapshots by a schedule. If omitted, spec.snapshots of the StorageCluster applies.")
         SnapshotSchedule snapshots,
 
         @JsonPropertyDescription(

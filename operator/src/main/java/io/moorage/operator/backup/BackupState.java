@@ -46,6 +46,10 @@ record BackupState(
                 throw new NotReadyException(
                         "Snapshot " + snapshotRef.name() + (snapshot == null ? " does not exist" : " is not ready"));
             }
+            if (snapshot.getSpec().volumeRef() == null) {
+                throw new NotReadyException("spec.source.snapshotRef names " + snapshotRef.name()
+                        + ", a Snapshot of a whole cluster; create a Backup of a Volume, or of the Snapshot of one");
+            }
         }
         String name = snapshot == null
                 ? backup.getSpec().source().volumeRef().name()

@@ -6,7 +6,9 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.Snapshot.SnapshotSpec;
+import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeSpec.SnapshotSchedule;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.crds.VolumeStatusBuilder;
 import io.moorage.operator.common.EventRecorder;
@@ -48,9 +50,23 @@ final class ScheduledSnapshots {
         }
     }
 
+    /** Returns the schedule of a volume, or else that of its cluster. @param cluster null if it does not exist */
+    static Optional<SnapshotSchedule> scheduleOf(Volume volume, StorageCluster cluster) {
+        return Optional.ofNullable(volume.getSpec().snapshots())
+                .or(() -> Optional.ofNullable(cluster)
+                        .map(present -> present.getSpec().snapshots()));
+    }
+
+    /** Names the field that has the schedule of a volume, for messages. */
+    static String fieldOf(Volume volume) {
+        return volume.getSpec().snapshots() == null ? "the StorageCluster's spec.snapshots" : "spec.snapshots";
+    }
+
     /** Creates the snapshot that is due and deletes expired ones. @param status new status of the volume */
-    ScheduleResult run(Volume volume, VolumeStatus status, Collection<Snapshot> scheduled, Instant now) {
-        if (volume.getSpec().snapshots() == null) {
+    ScheduleResult run(
+            Volume volume, StorageCluster cluster, VolumeStatus status, Collection<Snapshot> scheduled, Instant now) {
+        Optional<SnapshotSchedule> schedule = scheduleOf(volume, cluster);
+        if (schedule.isEmpty()) {
             return ScheduleResult.nothingDue(status);
         }
         // A schedule that is new or was suspended does not catch up on earlier times.
@@ -59,9 +75,9 @@ final class ScheduledSnapshots {
                 running ? Instant.parse(volume.getStatus().nextSnapshotTime()).minusSeconds(1) : now;
         SnapshotPlan plan;
         try {
-            plan = SnapshotPlan.of(volume.getSpec().snapshots(), since, scheduled, now);
+            plan = SnapshotPlan.of(schedule.get(), since, scheduled, now);
         } catch (IllegalArgumentException e) {
-            events.warning(volume, "InvalidSchedule", "spec.snapshots: " + e.getMessage());
+            events.warning(volume, "InvalidSchedule", fieldOf(volume) + ": " + e.getMessage());
             return ScheduleResult.nothingDue(status);
         }
         VolumeStatusBuilder times = VolumeStatusBuilder.builder(status)
@@ -79,8 +95,8 @@ final class ScheduledSnapshots {
             events.normal(
                     volume,
                     "SnapshotExpired",
-                    "deleted Snapshot " + snapshot.getMetadata().getName()
-                            + ", because spec.snapshots.keep does not keep it");
+                    "deleted Snapshot " + snapshot.getMetadata().getName() + ", because " + fieldOf(volume)
+                            + ".keep does not keep it");
         }
         return new ScheduleResult(
                 times.build(),
@@ -112,7 +128,7 @@ final class ScheduledSnapshots {
                 .withLabels(Map.of(SnapshotPlan.SCHEDULE_LABEL, name, Names.MANAGED_BY, Names.OPERATOR))
                 .withAnnotations(Map.of(SnapshotPlan.DUE_ANNOTATION, due.toString()))
                 .build());
-        snapshot.setSpec(new SnapshotSpec(new Reference(name), null));
+        snapshot.setSpec(new SnapshotSpec(new Reference(name), null, null));
         try {
             kubernetes.resource(snapshot).create();
             events.normal(

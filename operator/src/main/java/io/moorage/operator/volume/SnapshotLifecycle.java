@@ -56,7 +56,7 @@ final class SnapshotLifecycle {
             return new SnapshotStep(next, false, new Explanation(reason, message), Optional.empty(), Optional.empty());
         }
 
-        private static SnapshotStep ready(Optional<Pin> pin) {
+        static SnapshotStep ready(Optional<Pin> pin) {
             return new SnapshotStep(
                     NextRound.ROUTINE,
                     true,
@@ -74,11 +74,13 @@ final class SnapshotLifecycle {
                     .entries(created.getEntries())
                     .restoreSize(new Quantity(Long.toString(created.getLogicalBytes())))
                     .creationTime(Instant.ofEpochMilli(created.getCreatedAtMs()).toString()));
-            boolean pinned = pin.isPresent() || previous != null && previous.version() != null;
+            return status(snapshot, status, status.version() != null, now);
+        }
+
+        /** Completes a status with conditions and the expiration time. @param pinned whether all pins have been created */
+        SnapshotStatus status(Snapshot snapshot, SnapshotStatusBuilder status, boolean pinned, Instant now) {
             StatusConditions conditions = new StatusConditions(
-                            previous == null ? null : previous.conditions(),
-                            snapshot.getMetadata().getGeneration(),
-                            now)
+                            status.conditions(), snapshot.getMetadata().getGeneration(), now)
                     .set(Moorage.READY, ready, readiness)
                     .set(Moorage.PROGRESSING, !pinned, pinned ? StatusConditions.IDLE : readiness)
                     .set(

@@ -11,6 +11,7 @@ import io.javaoperatorsdk.operator.processing.retry.GradualRetry;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.Snapshot.SnapshotStatus;
+import io.moorage.crds.SnapshotStatusBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.operator.common.CustomResources;
@@ -29,7 +30,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Reconciles Snapshots: pins the state of a volume on the storage nodes, and deletes the Snapshot when it expires. {@link DeletedVolumes}
+ * Reconciles Snapshots: pins the states of volumes on the storage nodes, and deletes the Snapshot when it expires. {@link DeletedVolumes}
  * releases the state when the Snapshot was deleted. Thread-safe.
  */
 @ControllerConfiguration(
@@ -43,6 +44,7 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
     private final EventRecorder events;
     private final InstantSource clock;
     private final SnapshotLifecycle lifecycle;
+    private final ClusterWideSnapshots clusterWide;
     private final RetryDelays retryDelays = new RetryDelays();
 
     /** @param catalogs shared by all reconcilers that query storage nodes */
@@ -50,6 +52,7 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
         this.events = events;
         this.clock = clock;
         this.lifecycle = new SnapshotLifecycle(catalogs, events);
+        this.clusterWide = new ClusterWideSnapshots(catalogs, events);
     }
 
     @Override
@@ -59,9 +62,15 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
                 Volume.class,
                 Snapshot.class,
                 "volumes-of-snapshots",
-                snapshot -> snapshot.getSpec().volumeRef().name(),
+                snapshot -> isClusterWide(snapshot)
+                        ? ""
+                        : snapshot.getSpec().volumeRef().name(),
                 SnapshotReconciler::concernsSnapshots,
                 volume -> {}));
+    }
+
+    private static boolean isClusterWide(Snapshot snapshot) {
+        return snapshot.getSpec().clusterRef() != null;
     }
 
     /** Whether a Volume was created, deleted, placed, or has become ready or unready. */
@@ -98,6 +107,13 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
                 .isPresent()) {
             return delete(snapshot, context, "Expired", "deleting it, because it is older than spec.expireAfter");
         }
+        if (isClusterWide(snapshot)) {
+            SnapshotStatusBuilder status = snapshot.getStatus() == null
+                    ? SnapshotStatusBuilder.builder()
+                    : SnapshotStatusBuilder.builder(snapshot.getStatus());
+            SnapshotLifecycle.SnapshotStep step = clusterWide.step(snapshot, status, context.getClient());
+            return write(snapshot, step, step.status(snapshot, status, step.ready(), now), false, now);
+        }
         SnapshotLifecycle.SnapshotStep step = lifecycle.step(
                 snapshot, context.getSecondaryResource(Volume.class), name -> findCluster(snapshot, name, context));
         boolean isOrphan = !step.ready() && CustomResources.labels(snapshot).containsKey(SnapshotPlan.SCHEDULE_LABEL);
@@ -105,7 +121,16 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
             return delete(
                     snapshot, context, "VolumeDeleted", "deleting it, because the data of its Volume was deleted");
         }
-        SnapshotStatus status = step.status(snapshot, now);
+        return write(snapshot, step, step.status(snapshot, now), isOrphan, now);
+    }
+
+    /** Writes the status if it has changed, and schedules the next round. */
+    private UpdateControl<Snapshot> write(
+            Snapshot snapshot,
+            SnapshotLifecycle.SnapshotStep step,
+            SnapshotStatus status,
+            boolean isOrphan,
+            Instant now) {
         UpdateControl<Snapshot> control = UpdateControl.noUpdate();
         if (!status.equals(snapshot.getStatus())) {
             recordChange(snapshot, step);
@@ -119,7 +144,8 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
         }
         // A snapshot that is ready needs no routine checks, only a timer for its expiration.
         retryDelays.forget(snapshot);
-        Optional<Instant> expiration = SnapshotLifecycle.expiration(status, expireAfter);
+        Optional<Instant> expiration =
+                SnapshotLifecycle.expiration(status, snapshot.getSpec().expireAfter());
         return expiration.isEmpty() ? control : control.rescheduleAfter(RetryDelays.timer(now, expiration.get()));
     }
 
@@ -147,7 +173,11 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
     private UpdateControl<Snapshot> delete(
             Snapshot snapshot, Context<Snapshot> context, String reason, String message) {
         events.normal(snapshot, reason, message);
-        lifecycle.release(snapshot, name -> findCluster(snapshot, name, context));
+        if (isClusterWide(snapshot)) {
+            clusterWide.release(snapshot, context.getClient());
+        } else {
+            lifecycle.release(snapshot, name -> findCluster(snapshot, name, context));
+        }
         context.getClient().resource(snapshot).delete();
         return UpdateControl.noUpdate();
     }

@@ -158,7 +158,8 @@ public final class VolumeReconciler implements Reconciler<Volume> {
                     context.getClient(), snapshot -> snapshotLifecycle.release(snapshot, name -> cluster), events);
             Set<Snapshot> scheduled = context.getSecondaryResources(Snapshot.class);
             snapshots.disown(scheduled);
-            ScheduledSnapshots.ScheduleResult result = snapshots.run(volume, status, scheduled, now);
+            ScheduledSnapshots.ScheduleResult result =
+                    snapshots.run(volume, cluster.orElseThrow(), status, scheduled, now);
             status = result.status();
             Duration routine = next;
             next = result.nextDue().filter(due -> due.compareTo(routine) < 0).orElse(routine);

@@ -6,7 +6,6 @@ import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupMember;
 import io.moorage.crds.Volume;
-import io.moorage.crds.VolumeSpec.SnapshotSchedule;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.crds.VolumeStatus.Endpoints;
 import io.moorage.crds.VolumeStatusBuilder;
@@ -63,7 +62,7 @@ final class VolumeStatusAssembler {
                     .used(ByteSize.formatQuantity(usage.getStoredBytes()))
                     .endpoints(new Endpoints(restEndpoint(volume, cluster), ApiEndpoints.s3(cluster)));
         }
-        return status.conditions(conditions(volume, assessment, now)).build();
+        return status.conditions(conditions(volume, cluster, assessment, now)).build();
     }
 
     private static String restEndpoint(Volume volume, StorageCluster cluster) {
@@ -71,7 +70,8 @@ final class VolumeStatusAssembler {
                 + volume.getMetadata().getName() + "/files/";
     }
 
-    private static List<Condition> conditions(Volume volume, VolumeAssessment assessment, Instant now) {
+    private static List<Condition> conditions(
+            Volume volume, StorageCluster cluster, VolumeAssessment assessment, Instant now) {
         StatusConditions conditions = new StatusConditions(
                 volume.getStatus() == null ? null : volume.getStatus().conditions(),
                 volume.getMetadata().getGeneration(),
@@ -81,7 +81,7 @@ final class VolumeStatusAssembler {
                 Moorage.PROGRESSING,
                 assessment.progressing().isPresent(),
                 assessment.progressing().orElse(StatusConditions.IDLE));
-        Optional<Explanation> degraded = join(assessment.degraded(), scheduleMistake(volume, now));
+        Optional<Explanation> degraded = join(assessment.degraded(), scheduleMistake(volume, cluster, now));
         if (degraded.isPresent()) {
             conditions.set(Moorage.DEGRADED, true, degraded.get());
         } else if (assessment.volume().isPresent()) {
@@ -93,13 +93,12 @@ final class VolumeStatusAssembler {
         return conditions.list();
     }
 
-    private static Optional<Explanation> scheduleMistake(Volume volume, Instant now) {
-        SnapshotSchedule schedule = volume.getSpec().snapshots();
-        return schedule == null
-                ? Optional.empty()
-                : CronSchedule.findMistake(schedule.schedule(), schedule.timeZone(), now)
-                        .map(mistake -> new Explanation(
-                                "InvalidSchedule", "spec.snapshots: " + mistake + "; no snapshots will be created"));
+    private static Optional<Explanation> scheduleMistake(Volume volume, StorageCluster cluster, Instant now) {
+        return ScheduledSnapshots.scheduleOf(volume, cluster)
+                .flatMap(schedule -> CronSchedule.findMistake(schedule.schedule(), schedule.timeZone(), now))
+                .map(mistake -> new Explanation(
+                        "InvalidSchedule",
+                        ScheduledSnapshots.fieldOf(volume) + ": " + mistake + "; no snapshots will be created"));
     }
 
     /** Both messages, with the reason of the first. */

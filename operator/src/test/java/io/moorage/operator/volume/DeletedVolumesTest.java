@@ -271,7 +271,7 @@ class DeletedVolumesTest {
         long volume = nodes.named(group, "v").orElseThrow().getId();
         Snapshot snapshot = new Snapshot();
         snapshot.setMetadata(new ObjectMetaBuilder().withName("s").build());
-        snapshot.setSpec(new SnapshotSpec(new Reference("v"), null));
+        snapshot.setSpec(new SnapshotSpec(new Reference("v"), null, null));
         Snapshot present = kubernetes.create(snapshot);
         nodes.pin(group, volume, SnapshotLifecycle.pinName(present));
         deleted.compare(cluster(), snapshot(), volumes(), List.of());

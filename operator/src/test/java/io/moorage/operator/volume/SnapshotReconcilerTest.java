@@ -170,7 +170,7 @@ class SnapshotReconcilerTest {
                 new ObjectMetaBuilder().withName(name).withLabels(labels).build());
         // A real API server rejects such a short time. There the test uses 1 minute and sets the clock ahead.
         boolean real = TestKubernetes.isReal() && expireAfter != null;
-        snapshot.setSpec(new SnapshotSpec(new Reference("v"), real ? "1m" : expireAfter));
+        snapshot.setSpec(new SnapshotSpec(new Reference("v"), null, real ? "1m" : expireAfter));
         clock.ahead = real ? Duration.ofSeconds(70) : Duration.ZERO;
         kubernetes.create(snapshot);
     }

@@ -15,6 +15,7 @@ import io.moorage.crds.RetentionBuilder;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.SnapshotScheduleBuilder;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatus.GroupMember;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.Compression;
@@ -379,6 +380,27 @@ class VolumeReconcilerTest {
         await().atMost(PATIENCE)
                 .until(() -> snapshots().stream()
                         .allMatch(one -> one.getMetadata().getOwnerReferences().isEmpty()));
+    }
+
+    @Test
+    void scheduleOfTheClusterAppliesUnlessTheVolumeHasItsOwn() {
+        SnapshotScheduleBuilder daily = SnapshotScheduleBuilder.builder()
+                .schedule("@daily")
+                .keep(RetentionBuilder.builder().last(1).build());
+        ready("v", spec -> {});
+        kubernetes.client().resource(kubernetes.get(StorageCluster.class, "c")).edit(cluster -> {
+            cluster.setSpec(StorageClusterSpecBuilder.builder(cluster.getSpec())
+                    .snapshots(daily.build())
+                    .build());
+            return cluster;
+        });
+        await().atMost(PATIENCE).until(() -> get("v").getStatus().nextSnapshotTime() != null);
+        ahead = Duration.ofDays(1);
+        edit("v", spec -> spec.maxEntries(7L));
+        await().atMost(PATIENCE).until(() -> get("v").getStatus().lastSnapshotTime() != null);
+        assertThat(snapshots()).hasSize(1);
+        edit("v", spec -> spec.snapshots(daily.suspend(true).build()));
+        await().atMost(PATIENCE).until(() -> get("v").getStatus().nextSnapshotTime() == null);
     }
 
     @Test

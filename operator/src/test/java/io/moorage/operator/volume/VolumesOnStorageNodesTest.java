@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.api.model.Quantity;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
+import io.moorage.client.VolumeHistory.NamedSnapshot;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.ClusterSnapshot;
@@ -33,9 +34,11 @@ import io.moorage.testkit.TestControlPlane;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -54,6 +57,7 @@ class VolumesOnStorageNodesTest {
     private final ClusterClients clusters = new ClusterClients(cluster -> null);
     private InProcessCluster nodes;
     private VolumeCatalogs catalogs;
+    private volatile Duration ahead = Duration.ZERO;
 
     @BeforeEach
     void start() throws Exception {
@@ -73,7 +77,7 @@ class VolumesOnStorageNodesTest {
         EventRecorder events = new EventRecorder(kubernetes.client(), InstantSource.system());
         kubernetes.run(
                 new VolumeReconciler(catalogs, kubernetes.noRestores(), events, InstantSource.system()),
-                new SnapshotReconciler(catalogs, events, InstantSource.system()));
+                new SnapshotReconciler(catalogs, events, () -> Instant.now().plus(ahead)));
     }
 
     @AfterEach
@@ -98,7 +102,7 @@ class VolumesOnStorageNodesTest {
 
         Snapshot snapshot = new Snapshot();
         snapshot.setMetadata(new ObjectMetaBuilder().withName("s").build());
-        snapshot.setSpec(new SnapshotSpec(new Reference("v"), null));
+        snapshot.setSpec(new SnapshotSpec(new Reference("v"), null, null));
         kubernetes.create(snapshot);
         await().atMost(PATIENCE).until(() -> {
             Snapshot made = kubernetes.get(Snapshot.class, "s");
@@ -130,6 +134,47 @@ class VolumesOnStorageNodesTest {
                     .noneMatch(volume -> volume.getSpec().getName().equals("v"));
         });
         nodes.start(1);
+    }
+
+    @Test
+    void snapshotOfTheClusterPinsEachVolumeOnceAndExpires() throws Exception {
+        for (String name : List.of("a", "b")) {
+            create(name, spec -> {});
+            awaitReady(name);
+            put(name, "before", 100);
+        }
+        create("elsewhere", spec -> spec.clusterRef(new Reference("other")));
+        create("without-group", spec -> spec.replicas(5));
+        Snapshot snapshot = new Snapshot();
+        snapshot.setMetadata(new ObjectMetaBuilder().withName("all").build());
+        snapshot.setSpec(new SnapshotSpec(null, new Reference("c"), "1h"));
+        kubernetes.create(snapshot);
+        await().atMost(PATIENCE).until(() -> kubernetes.events("all").contains("WaitingForVolumes"));
+
+        put("a", "after", 1);
+        delete("without-group");
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(() -> kubernetes.get(Snapshot.class, "all").getStatus().readyToUse());
+        assertThat(kubernetes.get(Snapshot.class, "all").getStatus().restoreSize())
+                .hasToString("200");
+        deleteData();
+        assertThat(snapshotNames("a", "b")).containsExactly("all", "all");
+
+        ahead = Duration.ofMinutes(2);
+        kubernetes.client().resource(kubernetes.get(Snapshot.class, "all")).edit(present -> {
+            present.setSpec(new SnapshotSpec(null, new Reference("c"), "1m"));
+            return present;
+        });
+        await().atMost(PATIENCE).until(() -> kubernetes.get(Snapshot.class, "all") == null);
+        assertThat(snapshotNames("a", "b")).isEmpty();
+    }
+
+    private List<String> snapshotNames(String... volumes) {
+        return Stream.of(volumes)
+                .flatMap(name -> nodes.client().store(ref(name)).history().snapshots(CallOptions.DEFAULT).stream())
+                .map(NamedSnapshot::name)
+                .toList();
     }
 
     @Test
