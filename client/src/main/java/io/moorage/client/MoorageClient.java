@@ -98,11 +98,12 @@ public final class MoorageClient implements AutoCloseable {
         return calls.submit(group, command, options);
     }
 
-    /** Returns the volumes whose home group this is; a quorum read unless the options say otherwise. */
+    /** Returns the volumes whose home group this is, without tombstones; a quorum read unless the options say otherwise. */
     public List<Volume> volumes(GroupId group, CallOptions options) {
         CallOptions effective = options.withDefaultConsistency(Consistency.CONSISTENCY_QUORUM);
-        return calls.listVolumes(group, ListVolumesRequest.newBuilder(), effective)
-                .getVolumesList();
+        return calls.listVolumes(group, ListVolumesRequest.newBuilder(), effective).getVolumesList().stream()
+                .filter(volume -> !volume.hasTombstone())
+                .toList();
     }
 
     @Override

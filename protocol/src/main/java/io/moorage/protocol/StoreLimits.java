@@ -68,6 +68,12 @@ public final class StoreLimits {
     /** Entries and versions that one command moves to another volume. */
     public static final int MAX_MOVE_TREE = 1000;
 
+    /** Keys and extents that one command copies into a clone. */
+    public static final int MAX_CLONE_STEP = 10_000;
+
+    /** Volumes from which one clone borrows. Its record lists them, and is written with each change. */
+    public static final int MAX_LENDERS = 100;
+
     public static final int MAX_SWEEP = 10_000;
 
     /** Clients of a group whose results are kept for retries. */

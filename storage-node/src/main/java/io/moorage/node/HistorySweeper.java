@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <p>One sweep every 5 s is enough for what readers leave behind. But the release of a snapshot can leave as many records as the volume has
  * entries, ten million or more. Then sweeps follow each other every 100 ms, up to 10,000 records per second, until they have seen all
  * records. The same happens if a volume has much history and no pin: a snapshot may have been created and released between two
- * looks. Sweeps also give back the extents that a deleted volume had borrowed.
+ * looks. Sweeps also give back the extents that a deleted volume had borrowed, and purge tombstones.
  *
  * <p>A history window leaves records behind as fast as clients write. So a sweep that frees a tenth of its records is also followed by
  * the next one after 100 ms.
@@ -65,7 +65,12 @@ final class HistorySweeper {
             for (Volume volume : view.volumes()) {
                 long history = volume.getUsage().getHistoryEntries();
                 List<Pin> pins = view.pins(volume.getId());
-                hasHistory |= history > 0;
+                boolean isPurgeDue = volume.hasTombstone()
+                        && pins.isEmpty()
+                        && (volume.getLentExtents() == 0
+                                || !volume.getTombstone().getPurged());
+                hasHistory |= history > 0 || isPurgeDue;
+                hasMuchGarbage |= isPurgeDue;
                 hasMuchGarbage |= history > LIMIT && pins.isEmpty() && !volume.hasHistoryHorizon();
                 if (volume.hasHistoryHorizon()) {
                     snapshots.add(volume.getVersion());

@@ -1,6 +1,7 @@
 package io.moorage.client.cluster;
 
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The storage cluster as its nodes reported it when they were queried together.
@@ -144,8 +146,10 @@ public final class ClusterSnapshot {
      * it lacks a leader or a replica. Empty if all is well.
      */
     public Optional<String> problemOfData(Volume volume) {
-        return volume.getPlacementsList().stream()
-                .map(placement -> current(GroupId.of(placement.getGroupId())))
+        return Stream.concat(
+                        volume.getPlacementsList().stream().map(ExtentPlacement::getGroupId),
+                        volume.getLenderGroupsList().stream())
+                .map(id -> current(GroupId.of(id)))
                 .flatMap(id -> {
                     Optional<GroupSnapshot> group = group(id);
                     Optional<String> problem = group.isEmpty()

@@ -88,7 +88,12 @@ public final class GroupSnapshot {
     /** How many replicas the extents of a volume of this group should have. */
     public int replicasOf(Volume volume) {
         int wanted = volume.getSpec().getReplicas();
-        return wanted == 0 ? replicationFactor() : wanted;
+        // A lender stores data of its borrowers, so it needs as many replicas as any of them.
+        int forBorrowers = volume.getBorrowerReplicas();
+        if (volume.hasTombstone() && forBorrowers > 0) {
+            return forBorrowers;
+        }
+        return Math.max(forBorrowers, wanted == 0 ? replicationFactor() : wanted);
     }
 
     /** All replicas on nodes that answer, by node id. */

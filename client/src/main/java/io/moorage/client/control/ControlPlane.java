@@ -7,6 +7,7 @@ import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,6 +30,7 @@ public interface ControlPlane extends AutoCloseable {
      * @param quotaEntries 0 = unlimited
      * @param consistency UNSPECIFIED = QUORUM
      * @param owner user who creates and owns the volume; "" = no owner
+     * @param cloneFrom empty = the volume begins without entries
      */
     record VolumeRequest(
             String name,
@@ -37,7 +39,23 @@ public interface ControlPlane extends AutoCloseable {
             long quotaEntries,
             Consistency consistency,
             Map<String, String> labels,
-            String owner) {}
+            String owner,
+            Optional<CloneOrigin> cloneFrom) {
+        /** A volume that is no clone. */
+        public VolumeRequest(
+                String name,
+                int replicas,
+                long quotaBytes,
+                long quotaEntries,
+                Consistency consistency,
+                Map<String, String> labels,
+                String owner) {
+            this(name, replicas, quotaBytes, quotaEntries, consistency, labels, owner, Optional.empty());
+        }
+    }
+
+    /** The state with which a clone begins: a snapshot, a moment of the history window, or the present if both are empty. */
+    record CloneOrigin(String volume, Optional<String> snapshot, Optional<Instant> at) {}
 
     /** A change of a volume; empty fields stay as they are. @param changes how much of its change feed is retained */
     record VolumeUpdate(

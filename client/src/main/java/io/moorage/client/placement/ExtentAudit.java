@@ -8,6 +8,7 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Lenders;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
@@ -131,19 +132,17 @@ public final class ExtentAudit {
         return findings;
     }
 
-    /** Audits one volume. */
+    /** Audits one volume, and those from which it borrows extents. */
     public Findings audit(ClusterSnapshot cluster, VolumeRef ref) {
         Findings findings = Findings.NONE;
-        for (Volume volume : volumes(ref.group()).getVolumesList()) {
-            if (volume.getId() == ref.id()) {
-                Set<GroupId> groups = new HashSet<>();
-                for (GroupSnapshot group : cluster.ledGroups()) {
-                    if (extents.owners(group.id()).stream().anyMatch(owner -> owner.getId() == volume.getOwnerId())) {
-                        groups.add(group.id());
-                    }
+        for (Volume volume : new Lenders(volumes(ref.group()).getVolumesList()).withLenders(ref.id())) {
+            Set<GroupId> groups = new HashSet<>();
+            for (GroupSnapshot group : cluster.ledGroups()) {
+                if (extents.owners(group.id()).stream().anyMatch(owner -> owner.getId() == volume.getOwnerId())) {
+                    groups.add(group.id());
                 }
-                findings = findings.plus(audit(cluster, ref.group(), volume, groups));
             }
+            findings = findings.plus(audit(cluster, ref.group(), volume, groups));
         }
         return findings;
     }

@@ -11,6 +11,7 @@ import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Lenders;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;
@@ -108,10 +109,10 @@ public final class UnreadableSearch {
         List<Extent> lost = new ArrayList<>();
         List<Volume> volumes = calls.listVolumes(
                         volume.group(),
-                        ListVolumesRequest.newBuilder().setId(volume.id()),
+                        ListVolumesRequest.newBuilder(),
                         CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_EVENTUAL))
                 .getVolumesList();
-        for (Volume found : volumes) {
+        for (Volume found : new Lenders(volumes).withLenders(volume.id())) {
             for (ExtentPlacement placement : found.getPlacementsList()) {
                 GroupId group = directory.current(GroupId.of(placement.getGroupId()));
                 Set<Extent> missing = null;

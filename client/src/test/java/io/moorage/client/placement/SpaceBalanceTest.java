@@ -3,6 +3,7 @@ package io.moorage.client.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.placement.SpaceBalance.Move;
 import io.moorage.protocol.GroupId;
@@ -11,6 +12,9 @@ import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Role;
+import io.moorage.protocol.v1.Tombstone;
+import io.moorage.protocol.v1.Volume;
+import io.moorage.protocol.v1.VolumeSpec;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -72,6 +76,20 @@ class SpaceBalanceTest {
         reclaimable.clear();
         group(CAPACITY * 3 / 10, 0, 1, 2);
         assertThat(plan()).isPresent();
+    }
+
+    @Test
+    void lentExtentsHaveAsManyReplicasAsTheBorrowersWant() {
+        group(0, 0, 1, 2);
+        GroupSnapshot home = new ClusterSnapshot(List.of(report(0))).ledGroups().get(0);
+        Volume.Builder lender =
+                Volume.newBuilder().setSpec(VolumeSpec.newBuilder().setReplicas(1));
+        assertThat(home.replicasOf(lender.setBorrowerReplicas(5).build())).isEqualTo(5);
+        assertThat(home.replicasOf(lender.clearSpec().setBorrowerReplicas(1).build()))
+                .isEqualTo(3);
+        assertThat(home.replicasOf(
+                        lender.setTombstone(Tombstone.getDefaultInstance()).build()))
+                .isEqualTo(1);
     }
 
     private void group(long bytes, Integer... nodes) {

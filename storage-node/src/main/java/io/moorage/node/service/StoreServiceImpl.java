@@ -37,7 +37,6 @@ import io.moorage.protocol.v1.SubmitResponse;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.VersionSelector;
 import io.moorage.protocol.v1.Volume;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -121,7 +120,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         return switch (command.getOperationCase()) {
             case PUT, APPEND, COPY, MAKE_DIRECTORY, CREATE_VOLUME, COMPOSE, SET_ATTRIBUTES, HOLD_EXTENTS, MOVE_TREE ->
                 true;
-            case COPY_AS_OF, RESTORE_STATE -> true;
+            case COPY_AS_OF, RESTORE_STATE, START_CLONE, CONTINUE_CLONE -> true;
             case TRANSACT -> takesSpace(command.getTransact());
             default -> false;
         };
@@ -130,6 +129,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
     /** Whether a command that takes space has content with it. The content of others is in extent files already. */
     private static boolean bringsData(Command command) {
         return command.hasTransact()
+                || command.hasContinueClone()
                 || command.getPut().getContent().hasInline()
                 || command.getAppend().getContent().hasInline();
     }
@@ -248,10 +248,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         return read(request.getGroupId(), request.getConcern(), deadline, view -> {
             ListVolumesResponse.Builder response =
                     ListVolumesResponse.newBuilder().setAppliedVersion(view.version());
-            List<Volume> volumes = request.getId() == 0
-                    ? view.volumes()
-                    : view.volume(request.getId()).stream().toList();
-            for (Volume volume : volumes) {
+            for (Volume volume : view.describeVolumes(request.getId())) {
                 if (request.getName().isEmpty()
                         || request.getName().equals(volume.getSpec().getName())) {
                     response.addVolumes(volume);

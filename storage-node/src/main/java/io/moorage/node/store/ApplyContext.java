@@ -58,6 +58,7 @@ final class ApplyContext {
     private final VersionOperations versions;
     private final PinOperations pins;
     private final RestoreOperation restore;
+    private final CloneOperations clones;
     private final TransactOperations transactions;
 
     ApplyContext(Transaction transaction, Volumes volumes, Leases leases, long timeMs, long leaseMs, int format) {
@@ -79,6 +80,7 @@ final class ApplyContext {
         this.compose = new ComposeOperation(this, entries);
         this.pins = new PinOperations(this, entries, versions);
         this.restore = new RestoreOperation(this, entries, pins);
+        this.clones = new CloneOperations(this, entries, pins);
         this.transactions = new TransactOperations(this, entries);
     }
 
@@ -116,13 +118,16 @@ final class ApplyContext {
             }
             case CREATE_VOLUME -> {
                 checkOpen();
-                result.setVolume(volumes.create(this, command.getCreateVolume()));
+                result.setVolume(volumes.create(this, command.getCreateVolume().getSpec(), null)
+                        .toProto());
             }
             case UPDATE_VOLUME ->
-                result.setVolume(volumes.update(this, changeFeed, volume(command), command.getUpdateVolume()));
+                result.setVolume(volumes.update(this, changeFeed, undeleted(command), command.getUpdateVolume()));
             case DELETE_VOLUME ->
                 result.setVolume(volumes.delete(
-                        this, entries.references().borrowed(), volume(command), command.getDeleteVolume()));
+                        this, entries.references().borrowed(), pins, undeleted(command), command.getDeleteVolume()));
+            case START_CLONE -> result.setVolume(clones.start(volume(command), command.getStartClone()));
+            case CONTINUE_CLONE -> result.setVolume(clones.copyNext(undeleted(command), command.getContinueClone()));
             case CREATE_PIN -> result.setPin(pins.create(volume(command), command.getCreatePin()));
             case RENEW_PIN -> result.setPin(pins.renew(volume(command), command.getRenewPin()));
             case RELEASE_PIN -> result.setPin(pins.release(volume(command), command.getReleasePin()));
@@ -153,7 +158,7 @@ final class ApplyContext {
                 result.setDone(Done.getDefaultInstance());
             }
             case MOVE_EXTENTS -> {
-                entries.references().move(volume(command), command.getMoveExtents());
+                entries.references().move(volumes.requireAny(command.getVolumeId()), command.getMoveExtents());
                 result.setDone(Done.getDefaultInstance());
             }
             case SET_CLOSED -> {
@@ -237,6 +242,10 @@ final class ApplyContext {
 
     private VolumeState volume(Command command) {
         return volumes.require(command.getVolumeId());
+    }
+
+    private VolumeState undeleted(Command command) {
+        return volumes.requireUndeleted(command.getVolumeId());
     }
 
     /** Returns the current entry under a key, or null if there is none. */

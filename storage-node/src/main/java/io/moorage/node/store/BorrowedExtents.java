@@ -4,20 +4,21 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.LoanTotal;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Extents that entries of one volume refer to and that another volume of the group, the lender, stores. They come from {@link TreeMove},
- * which copies no extent files.
+ * Extents that entries of one volume refer to and that another volume of the group, the lender, stores. They come from
+ * {@link CloneOperations} and {@link TreeMove}, which copy no extent files.
  *
  * <p>The borrower has a record that names the lender, and this record counts as one reference in the lender's {@link ExtentRecord}. For
  * everything else the extent is one of the lender's: replicas find it under the lender's id, audits and relocation see it there, and it is
  * freed when the lender's record has no reference left. The lender never borrows the extent itself, so there are no chains.
  *
- * <p>A lender cannot be deleted. A borrower can: its records stay behind, because there may be millions, and {@link #giveBack} removes them
- * in portions.
+ * <p>A deleted lender remains as one of the {@link Tombstones}. The records of a deleted borrower stay behind, because there may be
+ * millions, and {@link #giveBack} removes them in portions.
  */
 final class BorrowedExtents {
     private final ApplyContext context;
@@ -47,12 +48,27 @@ final class BorrowedExtents {
             return;
         }
         Loan present = find(context.transaction, from.id, extent);
-        VolumeState lender = present == null ? from : context.volumes.require(present.lender());
+        VolumeState lender = present == null ? from : context.volumes.requireAny(present.lender());
         references.add(lender, extent);
         lender.lentExtents++;
-        borrower.borrowedExtents++;
-        borrower.dirty = true;
+        lender.dirty |= context.format() >= 6;
+        count(borrower, lender.id, extent, 1);
         put(borrower, extent, new Loan(1, lender.id));
+    }
+
+    /** @param change 1 for a new loan, -1 for one that ends */
+    private void count(VolumeState borrower, long lender, Extent extent, int change) {
+        if (context.format() >= 6 && (borrower.borrowedExtents == 0 || !borrower.loans.isEmpty())) {
+            LoanTotal before = borrower.loans.getOrDefault(lender, LoanTotal.getDefaultInstance());
+            LoanTotal after = LoanTotal.newBuilder()
+                    .setLenderId(lender)
+                    .setExtents(before.getExtents() + change)
+                    .setStoredBytes(before.getStoredBytes() + (long) change * extent.getStoredLength())
+                    .build();
+            borrower.loans.compute(lender, (id, old) -> after.getExtents() == 0 ? null : after);
+        }
+        borrower.borrowedExtents += change;
+        borrower.dirty = true;
     }
 
     /** Whether a volume stores the extent, or has borrowed it. */
@@ -81,15 +97,14 @@ final class BorrowedExtents {
             put(borrower, extent, new Loan(loan.references() - 1, loan.lender()));
         } else {
             context.transaction.delete(Family.REFS, key(borrower.id, extent));
-            borrower.borrowedExtents--;
-            borrower.dirty = true;
+            count(borrower, loan.lender(), extent, -1);
             giveBack(loan, extent);
         }
         return true;
     }
 
     private void giveBack(Loan loan, Extent extent) {
-        VolumeState lender = context.volumes.require(loan.lender());
+        VolumeState lender = context.volumes.requireAny(loan.lender());
         lender.lentExtents--;
         references.release(lender, extent);
         lender.dirty = true;
@@ -114,8 +129,9 @@ final class BorrowedExtents {
             long borrower = Keys.volumeOfLoans(record);
             List<byte[]> returned = new ArrayList<>();
             boolean more = false;
-            try (Cursor cursor = context.transaction.range(
-                    Family.REFS, Keys.from(Keys.borrower(borrower)), Keys.to(Keys.borrower(borrower)))) {
+            byte[] last = context.transaction.get(Family.META, record);
+            byte[] from = last.length == 0 ? Keys.from(Keys.borrower(borrower)) : last;
+            try (Cursor cursor = context.transaction.range(Family.REFS, from, Keys.to(Keys.borrower(borrower)))) {
                 for (; cursor.valid() && !more; cursor.next()) {
                     more = left == 0;
                     if (!more) {
@@ -136,6 +152,10 @@ final class BorrowedExtents {
                                 .build());
             }
             if (more) {
+                if (context.format() >= 6 && !returned.isEmpty()) {
+                    // Otherwise RocksDB would step over all deleted records again for each portion.
+                    context.transaction.put(Family.META, record, returned.get(returned.size() - 1));
+                }
                 return true;
             }
             context.transaction.delete(Family.META, record);

@@ -207,6 +207,17 @@ final class ChangeFeedWriter {
         volume.dirty = true;
     }
 
+    /** Deletes all changes of a deleted volume in constant time. The caller deletes the values. */
+    void discard(VolumeState volume) {
+        context.transaction.deleteRange(Family.CHANGES, Keys.from(volume.id), Keys.to(volume.id));
+        context.transaction.deleteRange(Family.META, Keys.feedValues(volume.id, 0), Keys.feedValues(volume.id + 1, 0));
+        context.changedVolumes.remove(volume.id);
+        released.remove(volume.id);
+        volume.feed.count = 0;
+        volume.feed.heldBytes = 0;
+        deleteAll(volume, context.version);
+    }
+
     private void trim(VolumeState volume) {
         State feed = volume.feed;
         ChangeRetention retention = volume.spec.getChanges();

@@ -237,6 +237,19 @@ final class CurrentEntries {
         publish(volume, key, null, stored, Cause.PUT);
     }
 
+    /** Stores an entry in an unfinished clone, which has no pins, leases or followers of its change feed yet. */
+    void addCloned(VolumeState clone, byte[] key, Entry original) {
+        boolean versioned = clone.versioning(key, context.format()) == VersioningState.VERSIONING_STATE_ENABLED;
+        put(
+                clone,
+                key,
+                original.toBuilder()
+                        .setVersioned(versioned)
+                        .clearCurrentSince()
+                        .clearLock()
+                        .build());
+    }
+
     /** Deletes the hidden entry of a part, which is never versioned. The caller takes over its references to extents. */
     void removePart(VolumeState volume, byte[] key, Entry old) {
         if (volume.isPinned(currentSince(old), context.version, context.leaseMs)) {
@@ -355,7 +368,7 @@ final class CurrentEntries {
         }
     }
 
-    private static void count(VolumeState volume, byte[] key, int entries, long bytes) {
+    static void count(VolumeState volume, byte[] key, int entries, long bytes) {
         if (Keys.isHidden(key)) {
             volume.hiddenEntries += entries;
         } else {

@@ -77,37 +77,22 @@ final class EntryCursor implements AutoCloseable {
 
     /** Moves to the first entry whose record is at or after {@code from} and before {@code end}. */
     Optional<Step> seek(byte[] from, byte[] end) {
-        close();
-        current = reader.range(Family.HEAD, from, end);
-        history = asOf == 0 ? null : reader.range(Family.HISTORY, from, end);
+        open(from, end);
         return next();
     }
 
+    /** Moves before the first key of a range. */
+    void open(byte[] from, byte[] end) {
+        close();
+        current = reader.range(Family.HEAD, from, end);
+        history = asOf == 0 ? null : reader.range(Family.HISTORY, from, end);
+    }
+
     Optional<Step> next() {
-        while (current.valid() || history != null && history.valid()) {
-            byte[] currentKey = current.valid() ? current.key() : null;
-            byte[] historyKey = history != null && history.valid() ? Keys.entryOfVersion(history.key()) : null;
-            byte[] key = historyKey == null || currentKey != null && Arrays.compareUnsigned(currentKey, historyKey) <= 0
-                    ? currentKey
-                    : historyKey;
-            Entry found = null;
-            if (currentKey != null && Arrays.equals(currentKey, key)) {
-                Entry entry = ApplyContext.parseEntry(current.value());
-                found = asOf == 0 || CurrentEntries.currentSince(entry) <= asOf ? entry : null;
-                current.next();
-            }
-            if (Arrays.equals(historyKey, key)) {
-                // Seeks instead of steps, because a history window may keep millions of versions of one key.
-                long volume = Keys.volumeOf(key);
-                byte[] name = Keys.keyBytesOfEntry(key);
-                if (found == null) {
-                    history.seek(Keys.version(volume, name, asOf));
-                    found = formerEntry(history, Keys.addition(volume, name), asOf);
-                }
-                history.seek(Keys.afterKey(volume, name));
-            }
-            if (found != null) {
-                return Optional.of(new Step(key, found));
+        while (hasNextKey()) {
+            Step step = nextKey();
+            if (step.entry != null) {
+                return Optional.of(step);
             }
             if (++skippedKeys > maxSkippedKeys) {
                 throw Refusal.of(
@@ -117,6 +102,36 @@ final class EntryCursor implements AutoCloseable {
             }
         }
         return Optional.empty();
+    }
+
+    boolean hasNextKey() {
+        return current.valid() || history != null && history.valid();
+    }
+
+    /** Moves past one key. Its entry is null if the key exists only in other states. */
+    Step nextKey() {
+        byte[] currentKey = current.valid() ? current.key() : null;
+        byte[] historyKey = history != null && history.valid() ? Keys.entryOfVersion(history.key()) : null;
+        byte[] key = historyKey == null || currentKey != null && Arrays.compareUnsigned(currentKey, historyKey) <= 0
+                ? currentKey
+                : historyKey;
+        Entry found = null;
+        if (currentKey != null && Arrays.equals(currentKey, key)) {
+            Entry entry = ApplyContext.parseEntry(current.value());
+            found = asOf == 0 || CurrentEntries.currentSince(entry) <= asOf ? entry : null;
+            current.next();
+        }
+        if (Arrays.equals(historyKey, key)) {
+            // Seeks instead of steps, because a history window may keep millions of versions of one key.
+            long volume = Keys.volumeOf(key);
+            byte[] name = Keys.keyBytesOfEntry(key);
+            if (found == null) {
+                history.seek(Keys.version(volume, name, asOf));
+                found = formerEntry(history, Keys.addition(volume, name), asOf);
+            }
+            history.seek(Keys.afterKey(volume, name));
+        }
+        return new Step(key, found);
     }
 
     /** Reads a page for {@link StoreView#list}, which has checked the arguments. */

@@ -114,11 +114,34 @@ final class ExtentReferences {
         entry.addExtents(extent);
     }
 
+    /**
+     * Gives an unfinished clone a reference to an extent of its source. An inline extent is copied and keeps its id, so that entries which
+     * share it in the source share it in the clone too.
+     */
+    void addCloned(VolumeState clone, VolumeState source, Extent extent) {
+        if (!extent.getInline()) {
+            borrowed.borrow(clone, source, extent);
+            return;
+        }
+        byte[] key = Keys.extent(clone.id, extent.getIdHigh(), extent.getIdLow());
+        if (source.sharedInline > 0 && context.transaction.get(Family.DATA, key) != null) {
+            add(clone, extent);
+        } else {
+            context.transaction.put(Family.DATA, key, storedInline(source.id, extent));
+            clone.storedBytes += extent.getStoredLength();
+            clone.dirty = true;
+        }
+    }
+
     /** Returns the part of an inline extent that belongs to an entry. */
     ByteString inlineBytes(long volume, Extent extent) {
+        return UnsafeByteOperations.unsafeWrap(storedInline(volume, extent), extent.getOffset(), extent.getLength());
+    }
+
+    private byte[] storedInline(long volume, Extent extent) {
         byte[] bytes = context.transaction.get(Family.DATA, Keys.extent(volume, extent.getIdHigh(), extent.getIdLow()));
         Invariant.check(bytes != null, "inline extent %016x has no bytes", extent.getIdHigh());
-        return UnsafeByteOperations.unsafeWrap(bytes, extent.getOffset(), extent.getLength());
+        return bytes;
     }
 
     /** Releases a reference to each extent of an entry. */

@@ -27,7 +27,7 @@ final class HistoryWindow {
 
     /** Opens or closes the window according to the volume's spec. A new window begins with the present state. */
     void applySpec(VolumeState volume) {
-        if (context.format() < 5 || volume.spec.getHistoryWindowMs() <= 0) {
+        if (context.format() < 5 || volume.spec.getHistoryWindowMs() <= 0 || volume.cloning != null) {
             close(volume);
         } else if (volume.horizon == null) {
             volume.horizon = now();

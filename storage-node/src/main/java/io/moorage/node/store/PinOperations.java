@@ -54,6 +54,38 @@ final class PinOperations {
                 context.version - 1);
     }
 
+    /** Pins the state that an unfinished clone copies. */
+    void pinSourceOf(VolumeState clone) {
+        VolumeState source = context.volumes.requireAny(clone.cloning.getSourceId());
+        put(
+                source,
+                Pin.newBuilder()
+                        .setName(pinName(clone))
+                        .setKind(PinKind.PIN_KIND_CLONE)
+                        .setVolumeId(source.id)
+                        .setVersion(clone.cloning.getVersion())
+                        .setCreatedAtMs(context.timeMs)
+                        .build());
+    }
+
+    void releaseSourceOf(VolumeState clone) {
+        release(
+                context.volumes.requireAny(clone.cloning.getSourceId()),
+                ReleasePin.newBuilder().setName(pinName(clone)).build());
+    }
+
+    private static String pinName(VolumeState clone) {
+        return "clone/" + clone.id;
+    }
+
+    void releaseAllButClones(VolumeState volume) {
+        for (Pin pin : List.copyOf(volume.pins.values())) {
+            if (pin.getKind() != PinKind.PIN_KIND_CLONE) {
+                remove(volume, pin);
+            }
+        }
+    }
+
     private PinResult create(VolumeState volume, CreatePin create, long version) {
         Pin existing = volume.pins.get(create.getName());
         if (existing != null && VolumeState.isLive(existing, context.leaseMs)) {
@@ -132,7 +164,7 @@ final class PinOperations {
         return PinResult.newBuilder().setPin(pin).build();
     }
 
-    /** Removes expired pins and what deleted volumes had borrowed, and looks at a bounded number of history records, from where the last sweep stopped. */
+    /** Removes expired pins and what deleted volumes left behind, and looks at a bounded number of history records, from where the last sweep stopped. */
     SweepResult sweep(SweepHistory sweep) {
         for (VolumeState volume : context.volumes.all()) {
             context.historyWindow.advance(volume);
@@ -173,11 +205,12 @@ final class PinOperations {
         } else {
             context.transaction.put(Family.META, Keys.SWEEP, stoppedAt);
         }
+        boolean isPurging = new Tombstones(context, entries.references(), sweep.getLimit()).sweep();
         boolean hasLoans =
                 context.format() >= 3 && entries.references().borrowed().giveBack(sweep.getLimit());
         return SweepResult.newBuilder()
                 .setFreed(doomed.size())
-                .setMore(stoppedAt != null || hasLoans)
+                .setMore(stoppedAt != null || isPurging || hasLoans)
                 .build();
     }
 

@@ -32,6 +32,8 @@ final class ReferenceCheck {
     private long logicalBytes;
     private long storedBytes;
     private long hiddenEntries;
+    private long lentExtents;
+    private long borrowedExtents;
 
     ReferenceCheck(KeyValueReader reader, Volume volume) {
         this.reader = reader;
@@ -40,7 +42,8 @@ final class ReferenceCheck {
 
     CheckReferencesResponse run() {
         VolumeUsage usage = volume.getUsage();
-        int passes = 1 + (int) ((usage.getExtents() + volume.getSharedInline()) / MAX_COUNTS);
+        int passes =
+                1 + (int) ((usage.getExtents() + volume.getSharedInline() + volume.getBorrowedExtents()) / MAX_COUNTS);
         for (int pass = 0; pass < passes; pass++) {
             compareCounts(pass, passes);
         }
@@ -52,6 +55,8 @@ final class ReferenceCheck {
         compare("records for snapshots and readers", usage.getHistoryEntries(), result.getHistory());
         compare("extents", usage.getExtents(), result.getExtents());
         compare("stored bytes", usage.getStoredBytes(), storedBytes);
+        compare("lent extents", volume.getLentExtents(), lentExtents);
+        compare("borrowed extents", volume.getBorrowedExtents(), borrowedExtents);
         return result.build();
     }
 
@@ -77,6 +82,12 @@ final class ReferenceCheck {
             forEachLoan(own, own + 1, (id, loan) -> {
                 if (isIn(pass, passes, id)) {
                     counts.merge(id, loan.references(), Integer::sum);
+                    borrowedExtents++;
+                    if (reader.get(Family.REFS, Keys.extent(loan.lender(), id.high, id.low)) == null) {
+                        fault(
+                                "extent %016x%016x is borrowed from volume %d, which does not have it",
+                                id.high, id.low, loan.lender());
+                    }
                 }
             });
         }
@@ -84,6 +95,7 @@ final class ReferenceCheck {
             // Each loan is one reference, whatever the borrower's entries are.
             forEachLoan(Keys.borrower(0), Long.MIN_VALUE, (id, loan) -> {
                 if (loan.lender() == volume.getId() && isIn(pass, passes, id)) {
+                    lentExtents++;
                     counts.computeIfPresent(id, (each, count) -> count - 1);
                 }
             });

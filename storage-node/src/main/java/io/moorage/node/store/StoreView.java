@@ -10,6 +10,7 @@ import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.Crc32c;
+import io.moorage.protocol.Lenders;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.Entry;
@@ -64,6 +65,7 @@ public final class StoreView implements AutoCloseable {
         return position.index();
     }
 
+    /** Returns all volumes, with unfinished clones and tombstones. */
     public List<Volume> volumes() {
         List<Volume> volumes = new ArrayList<>();
         try (Cursor cursor = view.range(Family.META, Keys.VOLUME_FROM, Keys.VOLUME_TO)) {
@@ -76,6 +78,18 @@ public final class StoreView implements AutoCloseable {
 
     public Optional<Volume> volume(long id) {
         return Optional.ofNullable(view.get(Family.META, Keys.volume(id))).map(StoreView::parseVolume);
+    }
+
+    /** Returns volumes with the fields that follow from their loans. @param id 0: all */
+    public List<Volume> describeVolumes(long id) {
+        List<Volume> found = id == 0 ? volumes() : volume(id).stream().toList();
+        if (found.stream().allMatch(volume -> volume.getLentExtents() == 0 && volume.getBorrowedExtents() == 0)) {
+            return found;
+        }
+        Lenders lenders = new Lenders(id == 0 ? found : volumes());
+        return lenders.describeAll().stream()
+                .filter(volume -> id == 0 || volume.getId() == id)
+                .toList();
     }
 
     /** Whether the group takes nothing new, because it is to be removed. */
@@ -182,7 +196,7 @@ public final class StoreView implements AutoCloseable {
 
     /** Opens the earlier states of a volume. @throws Refusal VOLUME_NOT_FOUND */
     public HistoryReader history(long id) {
-        Volume volume = volume(id).orElseThrow(() -> Volumes.notFound(id));
+        Volume volume = requireVolume(id);
         return new HistoryReader(view, volume, retained(volume));
     }
 
@@ -268,8 +282,7 @@ public final class StoreView implements AutoCloseable {
 
     /** Reads a page of a volume's change feed. @throws Refusal VOLUME_NOT_FOUND, COMPACTED, INVALID_ARGUMENT */
     public ChangesPage changes(long volume, ChangesPage.Query query) {
-        requireVolume(volume);
-        return ChangesPage.read(view, volume(volume).orElseThrow(), version(), query, extent -> inline(volume, extent));
+        return ChangesPage.read(view, requireVolume(volume), version(), query, extent -> inline(volume, extent));
     }
 
     /** Finds a lease, with its remaining time. Empty if it has ended. @throws Refusal VOLUME_NOT_FOUND */
@@ -381,9 +394,18 @@ public final class StoreView implements AutoCloseable {
         return page;
     }
 
-    /** Compares the references to a volume's extents with its counters. @throws Refusal VOLUME_NOT_FOUND */
+    /** Compares the references to a volume's extents with its counters, also in the tombstones that it borrows from. @throws Refusal VOLUME_NOT_FOUND */
     public CheckReferencesResponse checkReferences(long volume) {
-        return new ReferenceCheck(view, volume(volume).orElseThrow(() -> Volumes.notFound(volume))).run();
+        CheckReferencesResponse.Builder result = new ReferenceCheck(view, requireVolume(volume)).run().toBuilder();
+        for (Volume lender : new Lenders(volumes()).withLenders(volume)) {
+            if (lender.hasTombstone()) {
+                for (String fault : new ReferenceCheck(view, lender).run().getFaultsList()) {
+                    result.addFaults(
+                            "in deleted volume '" + lender.getSpec().getName() + "', whose data it shares: " + fault);
+                }
+            }
+        }
+        return result.build();
     }
 
     /** Returns the oldest releases of extents that other groups have not confirmed. */
@@ -431,10 +453,13 @@ public final class StoreView implements AutoCloseable {
         view.close();
     }
 
-    private void requireVolume(long volume) {
-        if (view.get(Family.META, Keys.volume(volume)) == null) {
-            throw Volumes.notFound(volume);
+    /** @throws Refusal VOLUME_NOT_FOUND; UNAVAILABLE for an unfinished clone */
+    private Volume requireVolume(long id) {
+        Volume volume = volume(id).filter(found -> !found.hasTombstone()).orElseThrow(() -> Volumes.notFound(id));
+        if (volume.hasCloning()) {
+            throw Volumes.unfinished(volume.getSpec().getName());
         }
+        return volume;
     }
 
     private static Volume parseVolume(byte[] value) {

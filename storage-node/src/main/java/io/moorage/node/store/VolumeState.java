@@ -3,14 +3,17 @@ package io.moorage.node.store;
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.v1.CloneProgress;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.HistoryHorizon;
+import io.moorage.protocol.v1.LoanTotal;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.RetentionMode;
+import io.moorage.protocol.v1.Tombstone;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -66,6 +69,15 @@ final class VolumeState {
     /** The oldest state of the {@link HistoryWindow}; null if the volume has none. */
     HistoryHorizon horizon;
 
+    /** Null unless the volume is an unfinished clone, see {@link CloneOperations}. */
+    CloneProgress cloning;
+
+    /** Null unless the volume was deleted, see {@link Tombstones}. */
+    Tombstone tombstone;
+
+    /** {@link #borrowedExtents} by lender. Empty if the volume began to borrow before store format 6. */
+    final Map<Long, LoanTotal> loans = new TreeMap<>();
+
     final Placements placements = new Placements();
     final DirectoryVersioning directories = new DirectoryVersioning();
     final ChangeFeedWriter.State feed;
@@ -95,6 +107,9 @@ final class VolumeState {
         ownerId = volume.getOwnerId();
         lentExtents = volume.getLentExtents();
         borrowedExtents = volume.getBorrowedExtents();
+        cloning = volume.hasCloning() ? volume.getCloning() : null;
+        tombstone = volume.hasTombstone() ? volume.getTombstone() : null;
+        volume.getLoansList().forEach(loan -> loans.put(loan.getLenderId(), loan));
         volume.getPlacementsList()
                 .forEach(each -> placements.add(each.getGroupId(), each.getExtents(), each.getStoredBytes()));
         feed = new ChangeFeedWriter.State(volume.getFeed());
@@ -127,6 +142,12 @@ final class VolumeState {
         if (horizon != null) {
             volume.setHistoryHorizon(horizon);
         }
+        if (cloning != null) {
+            volume.setCloning(cloning);
+        }
+        if (tombstone != null) {
+            volume.setTombstone(tombstone);
+        }
         return volume.setId(id)
                 .setSpec(spec)
                 .setCreatedAtMs(createdAtMs)
@@ -146,6 +167,7 @@ final class VolumeState {
                 .setOwnerId(ownerId)
                 .setLentExtents(lentExtents)
                 .setBorrowedExtents(borrowedExtents)
+                .addAllLoans(loans.values())
                 .addAllPlacements(placements.toProto())
                 .setFeed(feed.toProto())
                 .build();
@@ -208,6 +230,11 @@ final class VolumeState {
     boolean hasSnapshots(long leaseMs) {
         return hasPin(
                 pin -> pin.getKind() == PinKind.PIN_KIND_SNAPSHOT || pin.getKind() == PinKind.PIN_KIND_BACKUP, leaseMs);
+    }
+
+    /** Whether an unfinished clone still reads the entries of this volume. */
+    boolean isBeingCloned() {
+        return pins.values().stream().anyMatch(pin -> pin.getKind() == PinKind.PIN_KIND_CLONE);
     }
 
     private boolean hasPin(Predicate<Pin> condition, long leaseMs) {

@@ -5,7 +5,7 @@ import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.kv.Transaction;
 import io.moorage.node.store.command.Refusal;
-import io.moorage.protocol.v1.CreateVolume;
+import io.moorage.protocol.v1.CloneProgress;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Failure;
@@ -13,6 +13,7 @@ import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
+import io.moorage.protocol.v1.VolumeSpec;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -60,16 +61,36 @@ final class Volumes {
 
     private void add(VolumeState volume) {
         byId.put(volume.id, volume);
-        byName.put(volume.spec.getName(), volume);
+        if (volume.tombstone == null) {
+            byName.put(volume.spec.getName(), volume);
+        }
     }
 
-    /** Returns a volume, or null. */
+    /** Returns a volume or its tombstone, or null. */
     VolumeState byId(long id) {
         return byId.get(id);
     }
 
-    /** @throws Refusal VOLUME_NOT_FOUND */
+    /** Returns a volume whose entries can be used. @throws Refusal VOLUME_NOT_FOUND; UNAVAILABLE for an unfinished clone */
     VolumeState require(long id) {
+        VolumeState volume = requireUndeleted(id);
+        if (volume.cloning != null) {
+            throw unfinished(volume.spec.getName());
+        }
+        return volume;
+    }
+
+    /** Also returns an unfinished clone. @throws Refusal VOLUME_NOT_FOUND */
+    VolumeState requireUndeleted(long id) {
+        VolumeState volume = requireAny(id);
+        if (volume.tombstone != null) {
+            throw notFound(id);
+        }
+        return volume;
+    }
+
+    /** Also returns an unfinished clone or a tombstone. @throws Refusal VOLUME_NOT_FOUND */
+    VolumeState requireAny(long id) {
         VolumeState volume = byId.get(id);
         if (volume == null) {
             throw notFound(id);
@@ -81,6 +102,12 @@ final class Volumes {
         return Refusal.of(
                 ErrorCode.ERROR_CODE_VOLUME_NOT_FOUND,
                 "there is no volume with id " + id + " in this group; it was deleted, or moved");
+    }
+
+    static Refusal unfinished(String name) {
+        return Refusal.of(
+                ErrorCode.ERROR_CODE_UNAVAILABLE,
+                "volume '" + name + "' is a clone that is not complete yet; try again when it is ready");
     }
 
     Iterable<VolumeState> all() {
@@ -98,8 +125,9 @@ final class Volumes {
         }
     }
 
-    Volume create(ApplyContext context, CreateVolume create) {
-        VolumeState existing = byName.get(create.getSpec().getName());
+    /** @param cloning null, unless the volume begins as an unfinished clone */
+    VolumeState create(ApplyContext context, VolumeSpec spec, CloneProgress cloning) {
+        VolumeState existing = byName.get(spec.getName());
         if (existing != null) {
             throw new Refusal(Failure.newBuilder()
                     .setCode(ErrorCode.ERROR_CODE_ALREADY_EXISTS)
@@ -108,13 +136,14 @@ final class Volumes {
                     .setVolume(existing.toProto())
                     .build());
         }
-        checkVersioning(context, create.getSpec().getVersioning());
+        checkVersioning(context, spec.getVersioning());
         VolumeState volume = new VolumeState(Volume.newBuilder()
                 .setId(context.version)
-                .setSpec(create.getSpec())
+                .setSpec(spec)
                 .setCreatedAtMs(context.timeMs)
                 .setVersion(context.version)
                 .build());
+        volume.cloning = cloning;
         volume.dirty = true;
         if (context.format() >= 3) {
             volume.assignOwnerId();
@@ -124,7 +153,7 @@ final class Volumes {
         // Written again by writeDirty; this makes the transaction count a change.
         context.transaction.put(
                 Family.META, Keys.volume(volume.id), volume.toProto().toByteArray());
-        return volume.toProto();
+        return volume;
     }
 
     Volume update(ApplyContext context, ChangeFeedWriter changeFeed, VolumeState volume, UpdateVolume update) {
@@ -170,19 +199,38 @@ final class Volumes {
         }
     }
 
-    /** Deletes a volume by ranges of keys, in constant time. Replicas then delete its directory of extent files. */
-    Volume delete(ApplyContext context, BorrowedExtents borrowed, VolumeState volume, DeleteVolume delete) {
+    /** Deletes a volume. Leaves one of the {@link Tombstones} if other volumes need it. */
+    Volume delete(
+            ApplyContext context,
+            BorrowedExtents borrowed,
+            PinOperations pins,
+            VolumeState volume,
+            DeleteVolume delete) {
         checkNotLocked(context, volume);
-        if (volume.lentExtents > 0) {
+        if (volume.lentExtents > 0 && context.format() < 6) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_LOCKED,
                     "volume '" + volume.spec.getName() + "' cannot be deleted: it still stores " + volume.lentExtents
                             + " extents of entries that were moved from it to other volumes, as buckets of earlier releases"
                             + " are. Keep it, or delete those volumes first");
         }
-        if (!delete.getForce()) {
+        if (volume.cloning != null) {
+            pins.releaseSourceOf(volume);
+        } else if (!delete.getForce()) {
             checkEmpty(context, volume);
         }
+        byName.remove(volume.spec.getName());
+        if (volume.lentExtents > 0 || volume.isBeingCloned()) {
+            pins.releaseAllButClones(volume);
+            Tombstones.create(context, volume);
+        } else {
+            drop(context, borrowed, volume);
+        }
+        return volume.toProto();
+    }
+
+    /** Removes a volume by ranges of keys, in constant time. Replicas then delete its directory of extent files. */
+    void drop(ApplyContext context, BorrowedExtents borrowed, VolumeState volume) {
         for (Family family : new Family[] {
             Family.HEAD, Family.HISTORY, Family.DATA, Family.REFS, Family.PINS, Family.CHANGES, Family.VERSIONS
         }) {
@@ -196,13 +244,11 @@ final class Volumes {
                 Family.META, Keys.versioning(volume.id, ""), Keys.versioning(volume.id + 1, ""));
         context.transaction.delete(Family.META, Keys.volume(volume.id));
         byId.remove(volume.id);
-        byName.remove(volume.spec.getName());
         context.referenced.removeIf(extent -> extent.volumeId() == volume.id);
         context.released.removeIf(extent -> extent.volumeId() == volume.id);
         context.droppedVolumes.add(volume.id);
         borrowed.borrowerDeleted(volume);
         volume.placements.groups().forEach(group -> context.outbox.releaseAll(group, volume.ownerId));
-        return volume.toProto();
     }
 
     private static void checkEmpty(ApplyContext context, VolumeState volume) {

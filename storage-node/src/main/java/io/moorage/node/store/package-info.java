@@ -23,7 +23,8 @@
  * <tr><th>family</th><th>key</th><th>value</th></tr>
  * <tr><td>META</td><td>"applied"</td><td>term, log index, group time in ms, state hash, lease time in ms</td></tr>
  * <tr><td></td><td>"format"</td><td>number of the store format (4 bytes), see {@code GroupStore}</td></tr>
- * <tr><td></td><td>"volume/", volume</td><td>{@code Volume}: spec, counters, horizons of the change feed</td></tr>
+ * <tr><td></td><td>"volume/", volume</td><td>{@code Volume}: spec, counters, horizons of the change feed, progress
+ *     of {@code CloneOperations} and {@code Tombstones}</td></tr>
  * <tr><td></td><td>"versioning/", volume, directory</td><td>{@code VersioningState} of a top-level directory (1 byte), written
  *     by stores of format 2 only; absent: that of the volume</td></tr>
  * <tr><td></td><td>"feed/", volume, version</td><td>inline extents released up to this version that only the change feed still
@@ -38,7 +39,8 @@
  * <tr><td></td><td>"owner/", owner id</td><td>{@code ExtentOwner}: a volume of another group that owns extents here</td></tr>
  * <tr><td></td><td>"release/", group id (16 bytes), version, ordinal (4 bytes)</td><td>{@code ReleaseExtents}: what that data group
  *     can free, see {@code ExtentOutbox}</td></tr>
- * <tr><td></td><td>"loans/", volume</td><td>empty: the volume was deleted, and has not given back all extents that it borrowed</td></tr>
+ * <tr><td></td><td>"loans/", volume</td><td>the volume was deleted, and has not given back all extents that it borrowed: the REFS
+ *     key of the last one that it has, or empty</td></tr>
  * <tr><td>HEAD</td><td>volume, key</td><td>{@code Entry}: the current entry</td></tr>
  * <tr><td>VERSIONS</td><td>volume, key, 0 (1 byte), ~version</td><td>{@code Entry}: a noncurrent version, or a delete
  *     marker</td></tr>

@@ -19,7 +19,7 @@ final class FileModel {
 
     private TreeMap<String, Item> entries = new TreeMap<>();
     private final TreeMap<Long, TreeMap<String, Item>> states = new TreeMap<>(Map.of(0L, new TreeMap<>()));
-    private final Map<String, Long> pins = new TreeMap<>();
+    final Map<String, Long> pins = new TreeMap<>();
 
     /** Version of the last change at each lease time, while there is a history window. */
     private final TreeMap<Long, Long> changes = new TreeMap<>();
@@ -27,6 +27,15 @@ final class FileModel {
     private long windowMs;
     private long horizon = Long.MAX_VALUE;
     long leaseMs;
+
+    /** Returns the model of a clone of a state. */
+    FileModel cloneAt(long version) {
+        FileModel clone = new FileModel();
+        clone.entries.putAll(stateAt(version));
+        clone.states.put(0L, stateAt(version));
+        clone.leaseMs = leaseMs;
+        return clone;
+    }
 
     /** Returns the error that the store must give, or null. */
     ErrorCode apply(Command command, long version) {

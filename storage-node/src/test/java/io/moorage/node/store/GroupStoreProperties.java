@@ -70,6 +70,18 @@ class GroupStoreProperties {
         checkReferences(store, commands.volume());
     }
 
+    @Property(tries = 60)
+    void clonesEqualTheirModelsAndLeaveNothingBehind(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
+        CloneSimulation simulation = new CloneSimulation(seed);
+        for (int round = 1; round <= 80; round++) {
+            simulation.step();
+            if (round % 8 == 0) {
+                simulation.check();
+            }
+        }
+        simulation.deleteAll();
+    }
+
     private static void applyToBoth(GroupStore store, FileModel model, long index, CommandBatch batch) {
         List<Result> results = store.apply(1, index, batch).results();
         model.leaseMs += batch.getElapsedMs();

@@ -1,16 +1,22 @@
 package io.moorage.node.store;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Content;
+import io.moorage.protocol.v1.ContinueClone;
 import io.moorage.protocol.v1.CreatePin;
+import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.RaiseFormat;
 import io.moorage.protocol.v1.RestoreState;
 import io.moorage.protocol.v1.Result;
+import io.moorage.protocol.v1.StartClone;
+import io.moorage.protocol.v1.SweepHistory;
 import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.util.function.IntFunction;
@@ -71,6 +77,39 @@ final class SingleVolume {
 
     long snapshot(String name) {
         return pin(name, PinKind.PIN_KIND_SNAPSHOT).getVersion();
+    }
+
+    static Command.Builder startClone(long source, long version, VolumeSpec.Builder spec) {
+        return Command.newBuilder()
+                .setVolumeId(source)
+                .setStartClone(StartClone.newBuilder().setVersion(version).setSpec(spec));
+    }
+
+    static Command.Builder continueClone(long clone, int limit) {
+        return Command.newBuilder()
+                .setVolumeId(clone)
+                .setContinueClone(ContinueClone.newBuilder().setLimit(limit));
+    }
+
+    static Command.Builder deleteVolume(long id) {
+        return Command.newBuilder()
+                .setVolumeId(id)
+                .setDeleteVolume(DeleteVolume.newBuilder().setForce(true));
+    }
+
+    static Command.Builder sweep(int limit) {
+        return Command.newBuilder().setSweepHistory(SweepHistory.newBuilder().setLimit(limit));
+    }
+
+    /** Returns the number of commands that it took. */
+    int finishClone(long clone, int limit) {
+        for (int steps = 1; ; steps++) {
+            Result result = apply(continueClone(clone, limit));
+            assertThat(result.getFailure().getMessage()).isEmpty();
+            if (!result.getVolume().hasCloning()) {
+                return steps;
+            }
+        }
     }
 
     Result restore(long version, int limit) {

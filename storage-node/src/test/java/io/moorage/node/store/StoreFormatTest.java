@@ -43,7 +43,12 @@ class StoreFormatTest {
     private long hash = 17;
 
     @ParameterizedTest
-    @CsvSource({"2, 8366614237567856145", "3, 3639610695440456042", "4, -6361606131572325247", "5, -2819302791031078079"
+    @CsvSource({
+        "2, 8366614237567856145",
+        "3, 3639610695440456042",
+        "4, -6361606131572325247",
+        "5, -2819302791031078079",
+        "6, -5677440147430918168"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -51,6 +56,9 @@ class StoreFormatTest {
             applyFileCommands(seed);
             applyVersionedCommands(seed);
             applyTransactions(seed);
+            if (format >= 6) {
+                applyClones(seed);
+            }
         }
         assertThat(hash).isEqualTo(expected);
     }
@@ -79,6 +87,14 @@ class StoreFormatTest {
                 model.apply(batch.getCommands(i), results.get(i).getVersion());
             }
         }
+    }
+
+    private void applyClones(long seed) {
+        CloneSimulation simulation = new CloneSimulation(seed);
+        for (int round = 0; round < 60; round++) {
+            simulation.step().forEach(result -> hash = 31 * hash + Arrays.hashCode(result.toByteArray()));
+        }
+        hash = 31 * hash + simulation.stateHash();
     }
 
     private void applyVersionedCommands(long seed) {

@@ -106,6 +106,8 @@ public final class CommandValidator {
             }
             case CREATE_VOLUME -> checkSpec(command.getCreateVolume().getSpec());
             case UPDATE_VOLUME -> checkSpec(command.getUpdateVolume().getSpec());
+            case START_CLONE -> checkSpec(command.getStartClone().getSpec());
+            case CONTINUE_CLONE -> checkLimit(command.getContinueClone().getLimit(), StoreLimits.MAX_CLONE_STEP);
             case CREATE_PIN -> checkPin(command.getCreatePin());
             case RENEW_PIN -> checkPinName(command.getRenewPin().getName());
             case RELEASE_PIN -> checkPinName(command.getReleasePin().getName());
@@ -138,6 +140,9 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
+        if (command.hasStartClone() || command.hasContinueClone()) {
+            return 6;
+        }
         if (command.hasCopyAsOf()
                 || command.hasRestoreState()
                 || command.getCreatePin().getAsOfVersion() != 0) {

@@ -3,6 +3,7 @@ package io.moorage.node.store.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.ContinueClone;
 import io.moorage.protocol.v1.CopyAsOf;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.CreateVolume;
@@ -12,6 +13,7 @@ import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.Rename;
 import io.moorage.protocol.v1.RestoreState;
+import io.moorage.protocol.v1.StartClone;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -57,6 +59,14 @@ class RequiredFormatTest {
                         Command.newBuilder().setCreatePin(CreatePin.newBuilder().setAsOfVersion(1)),
                         Command.newBuilder().setRestoreState(RestoreState.getDefaultInstance())))
                 .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 5);
+    }
+
+    @Test
+    void clonesNeedFormat6() {
+        assertThat(Stream.of(
+                        Command.newBuilder().setStartClone(StartClone.getDefaultInstance()),
+                        Command.newBuilder().setContinueClone(ContinueClone.getDefaultInstance())))
+                .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 6);
     }
 
     @Test

@@ -1,0 +1,55 @@
+package io.moorage.protocol;
+
+import io.moorage.protocol.v1.ExtentPlacement;
+import io.moorage.protocol.v1.Volume;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Finds the volumes of a group that store extents for one another. Immutable. */
+public final class Lenders {
+    private final Map<Long, Volume> byId = new LinkedHashMap<>();
+
+    /** @param volumes all of one group, with its tombstones */
+    public Lenders(List<Volume> volumes) {
+        volumes.forEach(volume -> byId.put(volume.getId(), volume));
+    }
+
+    /** Returns a volume and those from which it borrows; none if it does not exist. */
+    public List<Volume> withLenders(long id) {
+        return Stream.ofNullable(byId.get(id))
+                .flatMap(volume -> Stream.concat(Stream.of(volume), of(volume)))
+                .toList();
+    }
+
+    /** Returns all volumes, with {@code borrower_replicas} and {@code lender_groups} set. */
+    public List<Volume> describeAll() {
+        Map<Long, Integer> replicas = new HashMap<>();
+        for (Volume borrower : byId.values()) {
+            of(borrower)
+                    .forEach(lender ->
+                            replicas.merge(lender.getId(), borrower.getSpec().getReplicas(), Math::max));
+        }
+        return byId.values().stream()
+                .map(volume -> volume.toBuilder()
+                        .setBorrowerReplicas(replicas.getOrDefault(volume.getId(), 0))
+                        .addAllLenderGroups(of(volume)
+                                .flatMap(lender -> lender.getPlacementsList().stream())
+                                .map(ExtentPlacement::getGroupId)
+                                .distinct()
+                                .toList())
+                        .build())
+                .toList();
+    }
+
+    private Stream<Volume> of(Volume borrower) {
+        if (borrower.getBorrowedExtents() > 0 && borrower.getLoansCount() == 0) {
+            // It began to borrow before store format 6, so any lender may be one of its own.
+            return byId.values().stream()
+                    .filter(other -> other.getLentExtents() > 0 && other.getId() != borrower.getId());
+        }
+        return borrower.getLoansList().stream().map(loan -> byId.get(loan.getLenderId()));
+    }
+}

@@ -1,0 +1,52 @@
+package io.moorage.node.store;
+
+import io.moorage.node.kv.KeyValueStore;
+import io.moorage.node.kv.RocksKeyValueStore;
+import io.moorage.node.kv.RocksResources;
+import io.moorage.protocol.v1.CommandBatch;
+import io.moorage.protocol.v1.VolumeSpec;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.util.Random;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Measures the CPU time of cloning a million entries in one store on RocksDB. It is not part of the test suite: run it with
+ * {@code -Dtest=CloneBench}.
+ */
+class CloneBench {
+    private static final int ENTRIES = 1_000_000;
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void measure(boolean inline, @TempDir Path directory) throws IOException {
+        try (RocksResources resources = new RocksResources(64 << 20, 64 << 20);
+                KeyValueStore records = RocksKeyValueStore.open(directory, resources)) {
+            SingleVolume volume = new SingleVolume(records, GroupStore.NEWEST_FORMAT);
+            Random ids = new Random(1);
+            for (int first = 0; first < ENTRIES; first += 1000) {
+                CommandBatch.Builder batch = CommandBatch.newBuilder();
+                for (int i = first; i < first + 1000; i++) {
+                    batch.addCommands(
+                            inline
+                                    ? SingleVolume.put("photos/" + i, "x".repeat(100))
+                                    : ClonesTest.putExtent("photos/" + i, ids.nextLong()));
+                }
+                volume.apply(batch);
+            }
+            records.flush();
+            long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+            long clone = volume.apply(SingleVolume.startClone(
+                            SingleVolume.ID, 0, VolumeSpec.newBuilder().setName("c")))
+                    .getVersion();
+            int steps = volume.finishClone(clone, 2000);
+            double seconds = (ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before) / 1e9;
+            System.out.printf(
+                    "%s: %.0f entries/s, %.1f ms per step%n",
+                    inline ? "100 bytes" : "one extent", ENTRIES / seconds, 1000 * seconds / steps);
+        }
+    }
+}
