@@ -90,6 +90,36 @@ spec:
                     - message: "must be a quantity of at least 1Ki, such as 64Mi"
                       rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Ki')) >= 0
                 type: object
+              cloneFrom:
+                description: "State of another volume with which this one begins. Both share the bytes of files above 64 KiB, and are independent otherwise. The clone serves requests when it has all entries. If the cluster has data of this volume already, nothing is cloned. Can be removed but not changed. Must not have both snapshot and at. Cannot be combined with restoreFrom: remove one of them."
+                properties:
+                  at:
+                    description: "Time within the history window of that volume in RFC 3339, such as 2026-12-24T18:00:00Z."
+                    maxLength: 40
+                    minLength: 1
+                    pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$"
+                    type: string
+                  snapshot:
+                    description: "Name of a snapshot of that volume, with or without a Snapshot resource. If snapshot and at are omitted, the present state is cloned."
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                  volume:
+                    description: "Name of a volume of the same StorageCluster. Must not be system, which is the cluster's own volume."
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: "must not be system, which is the cluster's own volume"
+                      rule: self != 'system'
+                required:
+                - volume
+                type: object
+                x-kubernetes-validations:
+                - message: must not have both snapshot and at
+                  rule: '!has(self.snapshot) || !has(self.at)'
+                - message: "cannot be changed: make a new Volume for another clone"
+                  rule: self == oldSelf
               clusterRef:
                 description: StorageCluster that stores the volume. Cannot be changed.
                 properties:
@@ -215,7 +245,7 @@ spec:
                   rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('0s') && duration(self) <= duration('8760h')"
               isolation:
                 default: Shared
-                description: "Shared: the volume shares a Raft group with others, which costs almost nothing. Dedicated: it has a Raft group of its own, so that the load of others does not slow it down. Cannot be changed. Defaults to Shared."
+                description: "Shared: the volume shares a Raft group with others, which costs almost nothing. Dedicated: it has a Raft group of its own, so that the load of others does not slow it down. Cannot be changed. Defaults to Shared. Must be Shared for a clone, which is in the Raft group of its source."
                 enum:
                 - Dedicated
                 - Shared
@@ -646,6 +676,12 @@ spec:
             - fieldPath: .versioning
               message: must be Enabled while objectLock is enabled
               rule: '!has(self.objectLock) || !self.objectLock.enabled || self.versioning == ''Enabled'''
+            - fieldPath: .cloneFrom
+              message: "cannot be combined with restoreFrom: remove one of them"
+              rule: '!has(self.cloneFrom) || !has(self.restoreFrom)'
+            - fieldPath: .isolation
+              message: "must be Shared for a clone, which is in the Raft group of its source"
+              rule: '!has(self.cloneFrom) || self.isolation == ''Shared'''
           status:
             description: "Observed state, written by the operator."
             properties:
@@ -858,6 +894,36 @@ spec:
                     - message: "must be a quantity of at least 1Ki, such as 64Mi"
                       rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Ki')) >= 0
                 type: object
+              cloneFrom:
+                description: "State of another volume with which this one begins. Both share the bytes of files above 64 KiB, and are independent otherwise. The clone serves requests when it has all entries. If the cluster has data of this volume already, nothing is cloned. Can be removed but not changed. Must not have both snapshot and at. Cannot be combined with restoreFrom: remove one of them."
+                properties:
+                  at:
+                    description: "Time within the history window of that volume in RFC 3339, such as 2026-12-24T18:00:00Z."
+                    maxLength: 40
+                    minLength: 1
+                    pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$"
+                    type: string
+                  snapshot:
+                    description: "Name of a snapshot of that volume, with or without a Snapshot resource. If snapshot and at are omitted, the present state is cloned."
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                  volume:
+                    description: "Name of a volume of the same StorageCluster. Must not be system, which is the cluster's own volume."
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: "must not be system, which is the cluster's own volume"
+                      rule: self != 'system'
+                required:
+                - volume
+                type: object
+                x-kubernetes-validations:
+                - message: must not have both snapshot and at
+                  rule: '!has(self.snapshot) || !has(self.at)'
+                - message: "cannot be changed: make a new Volume for another clone"
+                  rule: self == oldSelf
               clusterRef:
                 description: StorageCluster that stores the volume. Cannot be changed.
                 properties:
@@ -983,7 +1049,7 @@ spec:
                   rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('0s') && duration(self) <= duration('8760h')"
               isolation:
                 default: Shared
-                description: "Shared: the volume shares a Raft group with others, which costs almost nothing. Dedicated: it has a Raft group of its own, so that the load of others does not slow it down. Cannot be changed. Defaults to Shared."
+                description: "Shared: the volume shares a Raft group with others, which costs almost nothing. Dedicated: it has a Raft group of its own, so that the load of others does not slow it down. Cannot be changed. Defaults to Shared. Must be Shared for a clone, which is in the Raft group of its source."
                 enum:
                 - Dedicated
                 - Shared
@@ -1414,6 +1480,12 @@ spec:
             - fieldPath: .versioning
               message: must be Enabled while objectLock is enabled
               rule: '!has(self.objectLock) || !self.objectLock.enabled || self.versioning == ''Enabled'''
+            - fieldPath: .cloneFrom
+              message: "cannot be combined with restoreFrom: remove one of them"
+              rule: '!has(self.cloneFrom) || !has(self.restoreFrom)'
+            - fieldPath: .isolation
+              message: "must be Shared for a clone, which is in the Raft group of its source"
+              rule: '!has(self.cloneFrom) || self.isolation == ''Shared'''
           status:
             description: "Observed state, written by the operator."
             properties:

@@ -53,5 +53,9 @@ public final class ValidationRules {
     /** First part of a rule about a duration, to be followed by "&& duration(self) >= ...". */
     public static final String IS_DURATION = "self.matches(r'" + DURATION + "')";
 
+    /** A time with seconds and a zone. */
+    public static final String RFC_3339 =
+            "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$";
+
     private ValidationRules() {}
 }

@@ -41,6 +41,14 @@ import java.util.List;
         value = "!has(self.objectLock) || !self.objectLock.enabled || self.versioning == 'Enabled'",
         message = "must be Enabled while objectLock is enabled",
         fieldPath = ".versioning")
+@ValidationRule(
+        value = "!has(self.cloneFrom) || !has(self.restoreFrom)",
+        message = "cannot be combined with restoreFrom: remove one of them",
+        fieldPath = ".cloneFrom")
+@ValidationRule(
+        value = "!has(self.cloneFrom) || self.isolation == 'Shared'",
+        message = "must be Shared for a clone, which is in the Raft group of its source",
+        fieldPath = ".isolation")
 public record VolumeSpec(
         @JsonPropertyDescription("StorageCluster that stores the volume. Cannot be changed.")
         @Required
@@ -152,6 +160,13 @@ public record VolumeSpec(
         RestoreSource restoreFrom,
 
         @JsonPropertyDescription(
+                "State of another volume with which this one begins. Both share the bytes of files above 64 KiB, and are independent otherwise. The clone serves requests when it has all entries. If the cluster has data of this volume already, nothing is cloned. Can be removed but not changed.")
+        @ValidationRule(
+                value = ValidationRules.IMMUTABLE,
+                message = "cannot be changed: make a new Volume for another clone")
+        CloneSource cloneFrom,
+
+        @JsonPropertyDescription(
                 "What happens to the data when the Volume is deleted. Retain: the data stays in the cluster, and a new Volume of the same name adopts it. Delete: the storage nodes delete the data after spec.keepDeletedFor of the StorageCluster; until then a new Volume of the same name adopts it, too. An empty volume is deleted at once.")
         @Default("Retain")
         DeletionPolicy deletionPolicy) {
@@ -259,12 +274,36 @@ public record VolumeSpec(
             @JsonPropertyDescription(
                     "Time of the wanted state in RFC 3339, such as 2026-12-24T18:00:00Z. The latest backup that is not newer is restored. If omitted, the latest.")
             @Size(min = 1, max = 40)
-            @Pattern("^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$")
+            @Pattern(ValidationRules.RFC_3339)
             String at,
 
             @JsonPropertyDescription("Only entries whose keys begin with this are restored, such as docs/.")
             @Size(max = 1024)
             String prefix) {}
+
+    /** Which state of which volume to clone. */
+    @RecordBuilder
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    @ValidationRule(value = "!has(self.snapshot) || !has(self.at)", message = "must not have both snapshot and at")
+    public record CloneSource(
+            @JsonPropertyDescription("Name of a volume of the same StorageCluster.")
+            @Required
+            @Size(min = 1, max = 63)
+            @ValidationRule(
+                    value = "self != 'system'",
+                    message = "must not be system, which is the cluster's own volume")
+            String volume,
+
+            @JsonPropertyDescription(
+                    "Name of a snapshot of that volume, with or without a Snapshot resource. If snapshot and at are omitted, the present state is cloned.")
+            @Size(min = 1, max = 253)
+            String snapshot,
+
+            @JsonPropertyDescription(
+                    "Time within the history window of that volume in RFC 3339, such as 2026-12-24T18:00:00Z.")
+            @Size(min = 1, max = 40)
+            @Pattern(ValidationRules.RFC_3339)
+            String at) {}
 
     /** Schedule that creates snapshots. */
     @RecordBuilder

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * deletion never waits. Instead, this class compares what the storage nodes have with what Kubernetes has:
  *
  * <ol>
- *   <li>A volume without a Volume is deleted at once if it is empty.
+ *   <li>A volume without a Volume is deleted at once if it is empty, or an unfinished clone.
  *   <li>Otherwise the time is written to a label of the volume on the storage nodes. The data stays for ever if the last
  *       deletionPolicy was Retain, and else until spec.keepDeletedFor has passed since that time, or the volume's history window
  *       if that is longer.
@@ -188,7 +188,7 @@ public final class DeletedVolumes {
             List<DeletedVolume> deleted = new ArrayList<>();
             for (io.moorage.protocol.v1.Volume volume : stored.getVolumesList()) {
                 String name = volume.getSpec().getName();
-                if (!volumeNames.contains(name) && !name.equals(VolumeRef.SYSTEM)) {
+                if (!volume.hasTombstone() && !volumeNames.contains(name) && !name.equals(VolumeRef.SYSTEM)) {
                     compareVolume(group, volume, withSnapshots.contains(volume.getId()))
                             .ifPresent(deleted::add);
                 }
@@ -204,7 +204,7 @@ public final class DeletedVolumes {
             boolean isEmpty = usage.getEntries() == 0 && usage.getKeptVersions() == 0 && !hasHistory;
             Optional<Instant> since = StoredLabels.deletedSince(volume.getSpec());
             Optional<String> obstacle = obstacle(volume);
-            if (isEmpty && obstacle.isEmpty()) {
+            if ((isEmpty || volume.hasCloning()) && obstacle.isEmpty()) {
                 return delete(group, volume, false) ? Optional.empty() : since.map(time -> show(group, volume, time));
             }
             if (since.isEmpty()) {
@@ -254,9 +254,7 @@ public final class DeletedVolumes {
                 return Optional.of("a version is under compliance retention (S3 Object Lock) until "
                         + Instant.ofEpochMilli(volume.getComplianceUntilMs()));
             }
-            return volume.getLentExtents() > 0
-                    ? Optional.of("it stores data of volumes that were its buckets in an earlier version")
-                    : Optional.empty();
+            return Optional.empty();
         }
 
         /** @return whether the volume has no Volume, and the storage nodes know it now */

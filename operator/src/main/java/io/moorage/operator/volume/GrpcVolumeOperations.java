@@ -3,10 +3,14 @@ package io.moorage.operator.volume;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeHistory;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.ContinueClone;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.CreateVolume;
 import io.moorage.protocol.v1.DeleteVolume;
@@ -19,16 +23,21 @@ import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReleasePin;
 import io.moorage.protocol.v1.RenewPin;
 import io.moorage.protocol.v1.Result;
+import io.moorage.protocol.v1.StartClone;
 import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 
 /** {@link VolumeOperations} by gRPC calls to the storage nodes. */
 public final class GrpcVolumeOperations implements VolumeOperations {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(2);
     private static final CallOptions OPTIONS = CallOptions.DEFAULT.withDeadline(Duration.ofMillis(2500));
+
+    /** Keys and extents of one command. Writes to the group wait while it is applied. */
+    private static final int CLONE_STEP = 2000;
 
     private final MoorageClient client;
 
@@ -72,6 +81,32 @@ public final class GrpcVolumeOperations implements VolumeOperations {
                     .findFirst()
                     .orElseThrow(() -> e);
         }
+    }
+
+    @Override
+    public Volume startClone(VolumeRef source, CloneSource state, VolumeSpec spec) {
+        VolumeHistory history = client.store(source).history();
+        StartClone.Builder start = StartClone.newBuilder().setSpec(spec);
+        if (state.snapshot() != null) {
+            start.setVersion(
+                    history.requireSnapshot(state.snapshot(), OPTIONS).pin().getVersion());
+        } else if (state.at() != null) {
+            start.setVersion(history.versionAt(Instant.parse(state.at()), OPTIONS));
+        }
+        return submit(
+                        source.group(),
+                        Command.newBuilder().setVolumeId(source.id()).setStartClone(start))
+                .getVolume();
+    }
+
+    @Override
+    public Volume continueClone(GroupId group, long volume) {
+        return submit(
+                        group,
+                        Command.newBuilder()
+                                .setVolumeId(volume)
+                                .setContinueClone(ContinueClone.newBuilder().setLimit(CLONE_STEP)))
+                .getVolume();
     }
 
     @Override

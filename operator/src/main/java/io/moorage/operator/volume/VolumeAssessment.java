@@ -11,6 +11,7 @@ import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.RetryDelays.NextRound;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.GroupId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -158,7 +159,14 @@ record VolumeAssessment(
         }
         long bytes = MisplacedExtents.bytes(home.cluster(), home.group(), volume);
         if (bytes == 0) {
-            return Optional.empty();
+            return volume.getLenderGroupsList().stream()
+                    .flatMap(id -> home.cluster().group(home.cluster().current(GroupId.of(id))).stream())
+                    .filter(group -> group.replicationFactor() < replicas)
+                    .findFirst()
+                    .map(group -> new Explanation(
+                            "ReplicasChanging",
+                            "data that it shares with its source has to move out of group " + group.id()
+                                    + ", which has fewer than " + replicas + " replicas"));
         }
         String which = ByteSize.formatQuantity(bytes) + " of its data are in groups with more or fewer than " + replicas
                 + (replicas == 1 ? " replica" : " replicas");

@@ -118,7 +118,24 @@ final class VolumeLifecycle {
         }
     }
 
+    /** The status names no volume until the clone is complete, so that API servers do not use it before. */
+    private VolumeAssessment cloneInto(Volume resource, StorageCluster cluster, GroupVolumes group) {
+        catalogs.deletions().readLock().lock();
+        try {
+            return new VolumeCloning(catalogs.operations(cluster), events, resource, group)
+                    .step(
+                            desiredSpec(resource, cluster),
+                            complete -> update(
+                                    resource, cluster, new VolumeLocation.Existing(group, complete, false), false));
+        } finally {
+            catalogs.deletions().readLock().unlock();
+        }
+    }
+
     private VolumeAssessment create(Volume volume, StorageCluster cluster, GroupVolumes group) {
+        if (volume.getSpec().cloneFrom() != null) {
+            return cloneInto(volume, cluster, group);
+        }
         io.moorage.protocol.v1.VolumeSpec desired = desiredSpec(volume, cluster);
         catalogs.deletions().readLock().lock();
         try {
@@ -153,6 +170,14 @@ final class VolumeLifecycle {
             Volume resource, StorageCluster cluster, VolumeLocation.Existing existing, boolean paused) {
         GroupVolumes group = existing.group();
         io.moorage.protocol.v1.Volume volume = existing.volume();
+        if (volume.hasCloning()) {
+            return paused
+                    ? VolumeAssessment.unavailable(new Explanation(
+                            "ClusterPaused",
+                            "StorageCluster " + cluster.getMetadata().getName()
+                                    + " is paused; cloning continues when it is resumed"))
+                    : cloneInto(resource, cluster, group);
+        }
         Optional<FormerBucket> unfinished = FormerBucket.unfinished(volume.getSpec());
         if (unfinished.isPresent()) {
             return carryOver(resource, cluster, existing, unfinished.get(), paused);

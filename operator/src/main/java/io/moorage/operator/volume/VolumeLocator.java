@@ -98,7 +98,8 @@ final class VolumeLocator {
 
     /** Looks for a volume that existed before, in the group that held it. */
     private VolumeLocation find(long volumeId, GroupVolumes group) {
-        Optional<io.moorage.protocol.v1.Volume> known = group.volume(volumeId);
+        // The catalog may be older than the last step of a clone.
+        Optional<io.moorage.protocol.v1.Volume> known = group.volume(volumeId).filter(each -> !each.hasCloning());
         if (known.isPresent()) {
             return new VolumeLocation.Existing(group, known.get(), false);
         }
@@ -123,9 +124,7 @@ final class VolumeLocator {
 
     /** Looks in all groups for a volume of this name, and otherwise chooses a group for a new one. */
     private VolumeLocation findByName() {
-        List<GroupVolumes> holders = catalog.groups().stream()
-                .filter(group -> group.volume(name).isPresent())
-                .toList();
+        List<GroupVolumes> holders = holders(name);
         if (holders.size() > 1) {
             return new VolumeLocation.Unavailable(
                     "Ambiguous",
@@ -146,6 +145,9 @@ final class VolumeLocator {
                     "group " + unknown.get() + " does not answer, and it may hold a volume of this name"
                             + catalog.unreachableNodes());
         }
+        if (volume.getSpec().cloneFrom() != null) {
+            return groupOfSource(volume.getSpec().cloneFrom().volume());
+        }
         Optional<FormerBucket> bucket = FormerBucket.of(volume);
         if (bucket.isPresent()) {
             return groupOf(bucket.get());
@@ -155,10 +157,30 @@ final class VolumeLocator {
                 : SharedGroupSelector.select(cluster, catalog, volume.getSpec().replicas());
     }
 
+    private List<GroupVolumes> holders(String volumeName) {
+        return catalog.groups().stream()
+                .filter(group -> group.volume(volumeName).isPresent())
+                .toList();
+    }
+
+    /** A clone borrows extents, which is possible only within a group. */
+    private VolumeLocation groupOfSource(String source) {
+        List<GroupVolumes> holders = holders(source);
+        if (holders.size() == 1) {
+            return new VolumeLocation.Selected(holders.get(0));
+        }
+        return new VolumeLocation.Unavailable(
+                VolumeCloning.BLOCKED,
+                "spec.cloneFrom.volume is " + source + ", but StorageCluster "
+                        + cluster.getMetadata().getName()
+                        + (holders.isEmpty()
+                                ? " has no such volume; create it, or create this Volume anew with another source"
+                                : " has data of that name in several groups; delete the data that no Volume uses"));
+    }
+
     /** The objects of a former bucket move within a group, without copying them. */
     private VolumeLocation groupOf(FormerBucket bucket) {
-        return catalog.groups().stream()
-                .filter(group -> group.volume(bucket.volume()).isPresent())
+        return holders(bucket.volume()).stream()
                 .findFirst()
                 .<VolumeLocation>map(VolumeLocation.Selected::new)
                 .orElseGet(() -> new VolumeLocation.Unavailable(

@@ -1,7 +1,9 @@
 package io.moorage.operator.volume;
 
 import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ListVolumesResponse;
@@ -33,6 +35,12 @@ public interface VolumeOperations {
 
     /** Creates a volume. Returns the existing one if the group holds a volume of that name. */
     Volume create(GroupId group, VolumeSpec spec);
+
+    /** Creates an unfinished clone in the group of its source. Throws NOT_FOUND or COMPACTED if the source lacks the state. */
+    Volume startClone(VolumeRef source, CloneSource state, VolumeSpec spec);
+
+    /** Copies the next entries into a clone, and returns it. */
+    Volume continueClone(GroupId group, long volume);
 
     /** Throws PRECONDITION_FAILED if the volume's version is not the expected one. */
     Volume update(GroupId group, long volume, VolumeSpec spec, long expectedVersion);

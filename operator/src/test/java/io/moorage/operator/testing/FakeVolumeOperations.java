@@ -1,7 +1,9 @@
 package io.moorage.operator.testing;
 
 import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.operator.volume.VolumeOperations;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
@@ -231,6 +233,16 @@ public final class FakeVolumeOperations implements VolumeOperations {
             group.volumes.put(version, volume);
             return volume;
         });
+    }
+
+    @Override
+    public Volume startClone(VolumeRef source, CloneSource state, VolumeSpec spec) {
+        throw new UnsupportedOperationException("test clones on real storage nodes");
+    }
+
+    @Override
+    public Volume continueClone(GroupId group, long volume) {
+        throw new UnsupportedOperationException("test clones on real storage nodes");
     }
 
     @Override

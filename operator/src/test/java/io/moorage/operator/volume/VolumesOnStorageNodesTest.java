@@ -22,6 +22,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.operator.common.ClusterClients;
 import io.moorage.operator.common.EventRecorder;
@@ -130,6 +131,41 @@ class VolumesOnStorageNodesTest {
                     .noneMatch(volume -> volume.getSpec().getName().equals("v"));
         });
         nodes.start(1);
+    }
+
+    @Test
+    void cloneWaitsForItsQuotaAndOutlivesItsSource() throws Exception {
+        create("v", spec -> spec.deletionPolicy(DeletionPolicy.DELETE));
+        awaitReady("v");
+        put("v", "a", 100_000);
+        put("v", "b", 100);
+        VolumeRef source = ref("v");
+        nodes.client().store(source).history().createSnapshot("s", CallOptions.DEFAULT);
+        put("v", "later", 100);
+        for (String name : List.of("copy", "abandoned", "replaced")) {
+            create(name, spec -> spec.cloneFrom(new CloneSource("v", "s", null)).maxEntries(1L));
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(String.valueOf(get(name).getStatus()))
+                            .contains("CloneBlocked", "raise quota.entries", "volumeId=null"));
+        }
+        delete("replaced");
+        create("replaced", spec -> {});
+        awaitReady("replaced");
+        assertThat(get("replaced").getStatus().entries()).isZero();
+
+        delete("abandoned");
+        delete("v");
+        deleteData();
+        assertThat(nodes.client().volumes(source.group(), CallOptions.DEFAULT))
+                .extracting(volume -> volume.getSpec().getName())
+                .doesNotContain("v", "abandoned");
+        create("v", spec -> {});
+        edit("copy", spec -> spec.maxEntries(2L));
+        awaitReady("v");
+        awaitReady("copy");
+        assertThat(get("v").getStatus().entries()).isZero();
+        assertThat(get("copy").getStatus().logicalBytes()).isEqualTo(100_100);
+        assertThat(get("copy").getStatus().usedBytes()).isEqualTo(100);
     }
 
     @Test

@@ -1,0 +1,140 @@
+package io.moorage.operator.volume;
+
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
+import io.moorage.crds.VolumeSpec.CloneSource;
+import io.moorage.operator.backup.VolumeRestores;
+import io.moorage.operator.common.EventRecorder;
+import io.moorage.operator.common.Explanation;
+import io.moorage.operator.common.RetryDelays.NextRound;
+import io.moorage.operator.common.StoredLabels;
+import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
+import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Volume;
+import io.moorage.protocol.v1.VolumeSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** One round of filling a volume from {@code spec.cloneFrom}. The storage nodes keep the progress, so another operator can continue. */
+final class VolumeCloning {
+    /** Reason of the condition Ready while a clone cannot begin or continue. */
+    static final String BLOCKED = "CloneBlocked";
+
+    /** Label on the storage nodes: the UID of the Volume that asked for the clone. */
+    private static final String REQUESTED_BY = "moorage.io/cloned-for";
+
+    private static final Duration ROUND = Duration.ofSeconds(2);
+
+    private final VolumeOperations operations;
+    private final EventRecorder events;
+    private final io.moorage.crds.Volume resource;
+    private final GroupVolumes group;
+
+    VolumeCloning(
+            VolumeOperations operations, EventRecorder events, io.moorage.crds.Volume resource, GroupVolumes group) {
+        this.operations = operations;
+        this.events = events;
+        this.resource = resource;
+        this.group = group;
+    }
+
+    /**
+     * Starts the clone if it does not exist, and copies entries for up to 2 s.
+     *
+     * @param whenComplete assesses the volume once it has all entries
+     */
+    VolumeAssessment step(VolumeSpec desired, Function<Volume, VolumeAssessment> whenComplete) {
+        Optional<String> uid = Optional.of(resource.getMetadata().getUid());
+        VolumeSpec spec = StoredLabels.set(desired, REQUESTED_BY, uid);
+        try {
+            List<Volume> volumes = operations.volumes(group.id(), Consistency.CONSISTENCY_STRONG);
+            Volume clone = named(volumes, spec.getName()).orElseGet(() -> start(volumes, spec));
+            group.put(clone);
+            if (clone.hasCloning()
+                    && !StoredLabels.get(clone.getSpec(), REQUESTED_BY).equals(uid)) {
+                operations.delete(group.id(), clone.getId(), false);
+                group.remove(clone.getId());
+                // Names no group, because this Volume may belong in another one.
+                return VolumeAssessment.unavailable(
+                        new Explanation("Creating", "deleted the unfinished clone of an earlier Volume of this name"));
+            }
+            if (clone.hasCloning()) {
+                clone = copy(clone, spec);
+                group.put(clone);
+            }
+            return clone.hasCloning()
+                    ? VolumeAssessment.creating(
+                            group,
+                            NextRound.SOON,
+                            new Explanation(
+                                    "Cloning", "cloned " + clone.getUsage().getEntries() + " entries so far"))
+                    : whenComplete.apply(clone);
+        } catch (MoorageException e) {
+            return VolumeAssessment.unavailable(new Explanation(BLOCKED, e.getMessage()));
+        }
+    }
+
+    private Volume start(List<Volume> volumes, VolumeSpec spec) {
+        CloneSource from = resource.getSpec().cloneFrom();
+        if (from == null) {
+            throw blocked("an unfinished clone of this name was deleted just now");
+        }
+        Volume source = named(volumes, from.volume())
+                .orElseThrow(() -> blocked("volume " + from.volume()
+                        + " was deleted before it was cloned; create this Volume anew with another spec.cloneFrom"));
+        if (VolumeRestores.isUnfinished(source.getSpec())
+                || FormerBucket.unfinished(source.getSpec()).isPresent()) {
+            throw blocked("volume " + from.volume() + " is still being filled; it will be cloned when it is ready");
+        }
+        if (from.at() != null) {
+            checkIsPast(from.at());
+        }
+        return operations.startClone(
+                new VolumeRef(from.volume(), group.id(), source.getId(), Consistency.CONSISTENCY_STRONG), from, spec);
+    }
+
+    private static void checkIsPast(String at) {
+        try {
+            if (Instant.parse(at).isAfter(Instant.now())) {
+                throw blocked("spec.cloneFrom.at is " + at + ", which is in the future; wait, or check its time zone");
+            }
+        } catch (DateTimeParseException e) {
+            throw blocked("spec.cloneFrom.at is " + at + ", which is no valid time; create this Volume anew");
+        }
+    }
+
+    private Volume copy(Volume unfinished, VolumeSpec spec) {
+        Volume clone = unfinished;
+        if (!clone.getSpec().equals(spec)) {
+            // A clone that has reached its quota continues with a larger one.
+            clone = operations.update(group.id(), clone.getId(), spec, clone.getVersion());
+        }
+        long end = System.nanoTime() + ROUND.toNanos();
+        while (clone.hasCloning() && System.nanoTime() - end < 0) {
+            clone = operations.continueClone(group.id(), clone.getId());
+        }
+        if (!clone.hasCloning()) {
+            events.normal(
+                    resource,
+                    "Cloned",
+                    "cloned " + clone.getUsage().getEntries() + " entries as of version "
+                            + unfinished.getCloning().getVersion() + " of its source");
+        }
+        return clone;
+    }
+
+    private static Optional<Volume> named(List<Volume> volumes, String name) {
+        return volumes.stream()
+                .filter(volume -> volume.getSpec().getName().equals(name))
+                .findFirst();
+    }
+
+    private static MoorageException blocked(String why) {
+        return new MoorageException(ErrorCode.ERROR_CODE_PRECONDITION_FAILED, why);
+    }
+}
