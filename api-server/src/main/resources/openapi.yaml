@@ -22,7 +22,7 @@ paths:
       parameters: [{name: deleted, in: query, schema: {type: boolean}}]
       responses: {'200': {description: Volumes, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Volume'}}}}}}}}
     post:
-      summary: Create a volume; idempotent for an equal request
+      summary: Create a volume, empty or as a clone; idempotent for an equal request
       parameters: [{$ref: '#/components/parameters/wait'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewVolume'}}}}
       responses:
@@ -576,7 +576,16 @@ components:
       additionalProperties: false
       properties:
         name: {type: string}
-        replicas: {type: integer, description: Odd; the default is that of the cluster's groups}
+        replicas: {type: integer, description: Odd; the default is that of the cluster's groups or of the cloned volume}
+        cloneFrom:
+          type: object
+          description: The state with which the volume begins; without snapshot and at, the present one. Needs a grant to read the whole source
+          required: [volume]
+          additionalProperties: false
+          properties:
+            volume: {type: string}
+            snapshot: {type: string}
+            at: {type: string, description: 'A moment of the history window, such as 2026-12-17T10:00Z or -15m'}
         quota: {$ref: '#/components/schemas/Quota'}
         consistency: {enum: [strong, quorum, eventual]}
         labels: {type: object, additionalProperties: {type: string}}

@@ -57,7 +57,7 @@ final class RestRoutes {
             ApiConfig config) {
         AuthorizedVolumes volumes = new AuthorizedVolumes(access);
         List<Route> routes = new ArrayList<>();
-        routes.addAll(administration(server, access.plane(), new UsersApi(users, policies)));
+        routes.addAll(administration(server, access.plane(), new VolumesApi(volumes), new UsersApi(users, policies)));
         routes.addAll(files(volumes));
         routes.addAll(history(volumes));
         routes.addAll(keys(volumes, watchers));
@@ -66,9 +66,9 @@ final class RestRoutes {
         return routes;
     }
 
-    private static List<Route> administration(ServerApi server, ControlPlane plane, UsersApi users) {
+    private static List<Route> administration(
+            ServerApi server, ControlPlane plane, VolumesApi volumes, UsersApi users) {
         HealthApi health = new HealthApi(plane);
-        VolumesApi volumes = new VolumesApi(plane);
         NodesApi nodes = new NodesApi(plane);
         GroupsApi groups = new GroupsApi(plane);
         return List.of(

@@ -23,10 +23,12 @@ import io.moorage.client.placement.MisplacedExtents;
 import io.moorage.client.placement.Relocation;
 import io.moorage.client.placement.SpaceBalance;
 import io.moorage.client.rpc.ExtentCalls;
+import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentPlacement;
@@ -37,6 +39,7 @@ import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.SetClosed;
 import io.moorage.protocol.v1.Volume;
+import io.moorage.protocol.v1.VolumeSpec;
 import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.Healer;
 import io.moorage.testkit.InProcessCluster;
@@ -351,6 +354,38 @@ class DataGroupsTest {
         assertThat(store.stat("log", CallOptions.DEFAULT).orElseThrow().getVersion())
                 .isEqualTo(version);
         assertThat(audit().lost()).isZero();
+    }
+
+    @Test
+    void extentsOfADeletedSourceAreAuditedMovedAndFreedForItsClone() throws Exception {
+        VolumeStore source = start();
+        GroupId home = source.volume().group();
+        GroupId data = groupOn(2, 3, 4);
+        Map<String, byte[]> files = new HashMap<>();
+        putInto(data, source, "shared", files);
+        FakeOperator.createClone(
+                cluster.client(),
+                new CloneSource("photos", null, null),
+                VolumeSpec.newBuilder().setName("copy").build());
+        VolumeStore clone = cluster.client().store(TestControlPlane.reference(cluster.status("copy")));
+        Command.Builder delete =
+                Command.newBuilder().setDeleteVolume(DeleteVolume.newBuilder().setForce(true));
+        cluster.client().calls().submit(source.volume(), delete, CallOptions.DEFAULT);
+        deliverReleases();
+        assertThat(audit(home, Duration.ZERO, true).leftOver()).isZero();
+        assertThat(clone.check(false).extents().extents()).isPositive();
+        assertThat(cluster.status("copy").volume().getLenderGroupsList()).contains(data.toBytes());
+
+        move(data);
+        deliverReleases();
+        assertThat(cluster.client().extents().owners(data)).isEmpty();
+        check(clone, files);
+
+        cluster.client().calls().submit(clone.volume(), delete, CallOptions.DEFAULT);
+        await().atMost(TIMEOUT)
+                .until(() -> snapshot().group(home).orElseThrow().description().getVolumes() == 0);
+        deliverReleases();
+        assertThat(audit(home, Duration.ZERO, false)).isEqualTo(new ExtentAudit.Findings(0, 0, 0));
     }
 
     /** Its extents move to others, and nothing new is stored in it. */

@@ -7,19 +7,24 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.crds.VolumeStatusBuilder;
 import io.moorage.operator.common.GoDuration;
+import io.moorage.operator.volume.GrpcVolumeOperations;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreateVolume;
 import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
+import io.moorage.testkit.TestControlPlane;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -120,9 +125,22 @@ final class FakeOperator implements AutoCloseable {
                         .setVolumeId(v.getId())
                         .setUpdateVolume(UpdateVolume.newBuilder().setSpec(spec))
                         .build()))
+                .or(() ->
+                        Optional.ofNullable(volume.getSpec().cloneFrom()).map(from -> createClone(client, from, spec)))
                 .orElseGet(() -> submit(Command.newBuilder()
                         .setCreateVolume(CreateVolume.newBuilder().setSpec(spec))
                         .build()));
+    }
+
+    static io.moorage.protocol.v1.Volume createClone(MoorageClient client, CloneSource from, VolumeSpec spec) {
+        VolumeRef source = TestControlPlane.reference(
+                TestControlPlane.findVolume(client, from.volume()).orElseThrow());
+        GrpcVolumeOperations operations = new GrpcVolumeOperations(client);
+        io.moorage.protocol.v1.Volume clone = operations.startClone(source, from, spec);
+        while (clone.hasCloning()) {
+            clone = operations.continueClone(source.group(), clone.getId());
+        }
+        return clone;
     }
 
     private io.moorage.protocol.v1.Volume submit(Command command) {

@@ -1,16 +1,20 @@
 package io.moorage.api.cluster;
 
+import io.moorage.api.history.StateSelector;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.Problem;
+import io.moorage.api.security.AuthorizedVolumes;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.client.control.ControlPlane;
+import io.moorage.client.control.ControlPlane.CloneOrigin;
 import io.moorage.client.control.ControlPlane.VolumeChange;
 import io.moorage.client.control.ControlPlane.VolumeRequest;
 import io.moorage.client.control.ControlPlane.VolumeUpdate;
 import io.moorage.client.control.ManagedVolume;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.LoanTotal;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
@@ -27,9 +31,11 @@ import java.util.Optional;
 /** Volumes, at /storage/volumes. */
 public final class VolumesApi {
     private final ControlPlane plane;
+    private final AuthorizedVolumes sources;
 
-    public VolumesApi(ControlPlane plane) {
-        this.plane = plane;
+    public VolumesApi(AuthorizedVolumes sources) {
+        this.plane = sources.volumes().plane();
+        this.sources = sources;
     }
 
     private static final long MAX_CHANGES = 100_000_000;
@@ -39,7 +45,15 @@ public final class VolumesApi {
 
     record QuotaBody(Long bytes, Long entries) {}
 
-    record CreateBody(String name, Integer replicas, QuotaBody quota, String consistency, Map<String, String> labels) {}
+    record CreateBody(
+            String name,
+            Integer replicas,
+            QuotaBody quota,
+            String consistency,
+            Map<String, String> labels,
+            CloneBody cloneFrom) {}
+
+    record CloneBody(String volume, String snapshot, String at) {}
 
     /**
      * How much of a change feed is retained.
@@ -99,7 +113,8 @@ public final class VolumesApi {
                         quota(body.quota(), false).orElse(0L),
                         consistency(body.consistency()).orElse(Consistency.CONSISTENCY_UNSPECIFIED),
                         body.labels() == null ? Map.of() : body.labels(),
-                        owner),
+                        owner,
+                        Optional.ofNullable(body.cloneFrom()).map(from -> cloneOrigin(exchange, from))),
                 waitTime(exchange));
         exchange.context().header("Location", "/storage/volumes/" + body.name());
         if (change.complete()) {
@@ -107,6 +122,13 @@ public final class VolumesApi {
         } else {
             accepted(exchange, body.name(), change.volume());
         }
+    }
+
+    private CloneOrigin cloneOrigin(HttpExchange exchange, CloneBody from) {
+        if (from.volume() == null || from.volume().isEmpty()) {
+            throw Problem.invalid("field 'cloneFrom.volume' is missing; name the volume to clone");
+        }
+        return new StateSelector(sources, exchange, from.volume()).cloneOrigin(from.snapshot(), from.at());
     }
 
     public void show(HttpExchange exchange) throws IOException {
@@ -259,11 +281,20 @@ public final class VolumesApi {
         json.put(
                 "usage",
                 ordered(
-                        "entries", usage.getEntries(),
-                        "bytes", usage.getLogicalBytes(),
-                        "storedBytes", usage.getStoredBytes(),
-                        "extents", usage.getExtents(),
-                        "historyEntries", usage.getHistoryEntries()));
+                        "entries",
+                        usage.getEntries(),
+                        "bytes",
+                        usage.getLogicalBytes(),
+                        "storedBytes",
+                        usage.getStoredBytes(),
+                        "borrowedBytes",
+                        volume.getLoansList().stream()
+                                .mapToLong(LoanTotal::getStoredBytes)
+                                .sum(),
+                        "extents",
+                        usage.getExtents(),
+                        "historyEntries",
+                        usage.getHistoryEntries()));
         json.put("status", status(status));
         return json;
     }

@@ -3,9 +3,12 @@ package io.moorage.api.history;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.Problem;
 import io.moorage.api.security.AuthorizedVolumes;
+import io.moorage.api.security.Authorizer.Permission;
+import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeHistory;
 import io.moorage.client.VolumeStore;
+import io.moorage.client.control.ControlPlane.CloneOrigin;
 import io.moorage.protocol.PointInTime;
 import io.moorage.protocol.v1.ListResponse;
 import java.time.Duration;
@@ -80,11 +83,37 @@ public record StateSelector(AuthorizedVolumes volumes, HttpExchange exchange, St
         return PointInTime.isTime(state) ? versionAt(field, state) : versionOfSnapshot(state);
     }
 
+    /**
+     * Checks that the sender may read the whole volume, and that it has the state.
+     *
+     * @param snapshot null, unless a snapshot is cloned
+     * @param at null, unless a moment of the history window is cloned
+     */
+    public CloneOrigin cloneOrigin(String snapshot, String at) {
+        if (snapshot != null && at != null) {
+            throw Problem.invalid("cloneFrom has both 'snapshot' and 'at'; give at most one");
+        }
+        exchange.authorizer().requireGrants();
+        exchange.authorizer().check(Permission.LIST, Scope.below(volume, ""));
+        volumes.find(exchange, volume, "");
+        CloneOrigin origin = new CloneOrigin(
+                volume,
+                Optional.ofNullable(snapshot),
+                Optional.ofNullable(at).map(text -> pastTime("cloneFrom.at", text)));
+        origin.snapshot().ifPresent(this::versionOfSnapshot);
+        origin.at().ifPresent(time -> history().versionAt(time, exchange.headerOptions()));
+        return origin;
+    }
+
     private long versionOfSnapshot(String name) {
         return history().requireSnapshot(name, exchange.headerOptions()).pin().getVersion();
     }
 
     private long versionAt(String field, String text) {
+        return history().versionAt(pastTime(field, text), exchange.headerOptions());
+    }
+
+    private static Instant pastTime(String field, String text) {
         Instant now = Instant.now();
         Instant time;
         try {
@@ -96,7 +125,7 @@ public record StateSelector(AuthorizedVolumes volumes, HttpExchange exchange, St
             throw Problem.invalid(
                     field + " '" + text + "' is in the future, as it is " + now + " now; check the time zone");
         }
-        return history().versionAt(time, exchange.headerOptions());
+        return time;
     }
 
     private VolumeHistory history() {

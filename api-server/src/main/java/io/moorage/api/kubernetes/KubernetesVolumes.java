@@ -227,7 +227,14 @@ final class KubernetesVolumes implements VolumeSettings {
     private record Creation(Volume volume, boolean existed) {}
 
     private Creation create(VolumeRequest request, UnaryOperator<VolumeSpec> settings, Duration wait) {
-        Volume desired = VolumeResources.of(request, kubernetes.namespace(), kubernetes.cluster(), defaultReplicas());
+        int replicas = request.cloneFrom()
+                .flatMap(origin -> find(origin.volume()))
+                .map(source -> source.spec().replicas())
+                .orElseGet(this::defaultReplicas);
+        Volume desired = VolumeResources.of(request, kubernetes.namespace(), kubernetes.cluster(), replicas);
+        if (request.cloneFrom().isPresent()) {
+            checkAdoptsNothing(request.name());
+        }
         desired.setSpec(settings.apply(desired.getSpec()));
         long end = System.nanoTime() + wait.toNanos();
         Volume there;
@@ -245,6 +252,16 @@ final class KubernetesVolumes implements VolumeSettings {
         return new Creation(await(there, VolumeResources::isUsable, end), existed);
     }
 
+    /** The operator would give a new Volume the data of a deleted one of its name, instead of cloning. */
+    private void checkAdoptsNothing(String name) {
+        boolean hasData = !live.stored(name).stream().allMatch(live::isUnfinishedClone);
+        if (hasData && read(name) == null) {
+            throw conflict(
+                    name,
+                    "was deleted, but its data is still stored; choose another name for the clone, or delete that data with force");
+        }
+    }
+
     private Volume existing(VolumeRequest request) {
         Volume volume = read(request.name());
         if (volume == null || VolumeResources.isBeingDeleted(volume)) {
@@ -253,6 +270,11 @@ final class KubernetesVolumes implements VolumeSettings {
         if (!watch.belongsToCluster(volume)) {
             throw conflict(
                     request.name(), "exists already, in another StorageCluster of the namespace; choose another name");
+        }
+        if (request.cloneFrom()
+                .filter(origin -> !VolumeResources.isCloneOf(volume, origin))
+                .isPresent()) {
+            throw conflict(request.name(), "exists already, and is no clone of that state; choose another name");
         }
         if (!VolumeResources.matches(volume, request)) {
             throw conflict(request.name(), "exists already, with other settings; change it with PATCH");
@@ -354,7 +376,8 @@ final class KubernetesVolumes implements VolumeSettings {
                 throw notFound(name);
             }
             // The data first: if the name were free before, a new volume could adopt the data and lose it.
-            VolumeResources.home(volume).ifPresent(home -> deleteData(home, force));
+            VolumeResources.home(volume)
+                    .ifPresentOrElse(home -> deleteData(home, force), () -> deleteUnfinishedClone(volume));
             resource.lockResourceVersion(volume.getMetadata().getResourceVersion())
                     .delete();
             return volume;
@@ -363,6 +386,15 @@ final class KubernetesVolumes implements VolumeSettings {
         Optional<Volume> left = awaitGone(name, deleted, end);
         live.invalidate();
         return left.map(this::show);
+    }
+
+    /** Otherwise a running round of the operator could complete it, and the next volume of its name would adopt it. */
+    private void deleteUnfinishedClone(Volume volume) {
+        if (volume.getSpec().cloneFrom() != null) {
+            live.stored(volume.getMetadata().getName()).stream()
+                    .filter(live::isUnfinishedClone)
+                    .forEach(clone -> deleteData(clone, true));
+        }
     }
 
     /** Deletes what the storage nodes have of a volume that was deleted before. */

@@ -7,6 +7,7 @@ import io.moorage.api.cluster.VolumeSettings.DescribedVolume;
 import io.moorage.api.kubernetes.ResourcePatcher.JsonPatch;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.control.ControlPlane.CloneOrigin;
 import io.moorage.client.control.ControlPlane.VolumeRequest;
 import io.moorage.client.control.ControlPlane.VolumeUpdate;
 import io.moorage.client.control.ManagedVolume;
@@ -18,6 +19,7 @@ import io.moorage.crds.ValidationRules;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpec.ChangeFeed;
+import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ChangeRetention;
@@ -60,6 +62,7 @@ final class VolumeResources {
                 .maxEntries(request.quotaEntries() == 0 ? null : request.quotaEntries())
                 .replicas(request.replicas() == 0 ? replicas : request.replicas())
                 .consistency(consistency(request.consistency()))
+                .cloneFrom(request.cloneFrom().map(VolumeResources::cloneSource).orElse(null))
                 .s3(
                         request.owner().isEmpty()
                                 ? null
@@ -68,6 +71,18 @@ final class VolumeResources {
                                         .build())
                 .build());
         return volume;
+    }
+
+    private static CloneSource cloneSource(CloneOrigin origin) {
+        return new CloneSource(
+                origin.volume(),
+                origin.snapshot().orElse(null),
+                origin.at().map(Instant::toString).orElse(null));
+    }
+
+    /** Whether the resource is a clone of this state. */
+    static boolean isCloneOf(Volume volume, CloneOrigin origin) {
+        return cloneSource(origin).equals(volume.getSpec().cloneFrom());
     }
 
     /** Checks what Kubernetes would check as well, for a shorter message. The Kubernetes of {@code moorage up} does not check it. */
@@ -355,8 +370,11 @@ final class VolumeResources {
         new TreeMap<>(labels(resource))
                 .forEach((name, value) ->
                         spec.addLabels(MetadataItem.newBuilder().setName(name).setValue(value)));
-        io.moorage.protocol.v1.Volume known =
-                home.map(ref -> live.volumes(ref.group()).get(ref.id())).orElseGet(() -> fromStatus(resource));
+        io.moorage.protocol.v1.Volume known = home.map(
+                        ref -> live.volumes(ref.group()).get(ref.id()))
+                // The cache may be older than the last step of a clone.
+                .filter(cached -> !cached.hasCloning())
+                .orElseGet(() -> fromStatus(resource));
         spec.setHistoryWindowMs(known.getSpec().getHistoryWindowMs());
         return known.toBuilder().setSpec(spec).build();
     }

@@ -115,6 +115,7 @@ final class RestorePlan {
                 .ifPresent(count -> losses.add("the backup of volume " + name + " lacks " + count
                         + " files that were unreadable; an older one (--at) may have them"));
         volume.withObject("/metadata").put("name", name);
+        volume.withObject("/spec").remove("cloneFrom");
         ObjectNode source = inCluster(volume)
                 .withObject("/spec")
                 .putObject("restoreFrom")

@@ -26,9 +26,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "volume",
-        description = "Creates, lists, shows, changes and deletes volumes.",
+        description = "Creates, clones, lists, shows, changes and deletes volumes.",
         subcommands = {
             VolumeCommands.Create.class,
+            CloneCommand.class,
             VolumeCommands.Ls.class,
             VolumeCommands.Show.class,
             VolumeCommands.Update.class,
@@ -36,19 +37,19 @@ import picocli.CommandLine.Parameters;
             VolumeCommands.Rm.class
         })
 public final class VolumeCommands extends CliCommand.Group {
-    private static final String VOLUMES = "/storage/volumes";
+    static final String VOLUMES = "/storage/volumes";
     /** The change is recorded, and the operator has yet to carry it out. */
     private static final int ACCEPTED = 202;
 
-    private static String path(String name) {
+    static String path(String name) {
         return VOLUMES + "/" + PercentCoding.encodePath(name);
     }
 
-    private static String reason(JsonNode volume) {
+    static String reason(JsonNode volume) {
         return volume.path("status").path("reason").asText();
     }
 
-    private static String checkAgain(Session session, String name) {
+    static String checkAgain(Session session, String name) {
         return "; check again with `" + session.moorage() + " volume show " + name + "`";
     }
 
@@ -222,6 +223,10 @@ public final class VolumeCommands extends CliCommand.Group {
                     .row("versioning", volume.path("versioning").asText())
                     .row("created", volume.path("createdAt").asText())
                     .row("group", volume.path("group").asText());
+            if (usage.path("borrowedBytes").asLong() > 0) {
+                table.row(
+                        "borrowed", ByteSize.format(usage.path("borrowedBytes").asLong()) + ", stored by its source");
+            }
             if (volume.hasNonNull("historySince")) {
                 Duration window =
                         Duration.ofSeconds(volume.path("historyWindowSeconds").asLong());

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RestorePlanTest {
     private static final String SAVED = """
-            {kind: Volume, metadata: {name: photos}, spec: {clusterRef: {name: old}, policy: "{}"}}
+            {kind: Volume, metadata: {name: photos}, spec: {clusterRef: {name: old}, policy: "{}", cloneFrom: {volume: a}}}
             ---
             {kind: StorageUser, metadata: {name: ada}, spec: {clusterRef: {name: old}}}
             ---
@@ -63,6 +63,7 @@ class RestorePlanTest {
         JsonNode volume = plan.volumes().get(0).resource().path("spec");
         assertThat(volume.path("policy").asText()).isEqualTo("{}");
         assertThat(volume.at("/restoreFrom/volume").asText()).isEqualTo("photos");
+        assertThat(volume.has("cloneFrom")).isFalse();
         List<PlannedResource> others = plan.others(false);
         assertThat(others).extracting(PlannedResource::name).containsExactly("ada", "nightly", "new-s3-encryption");
         assertThat(others.get(0).resource().at("/spec/clusterRef/name").asText())

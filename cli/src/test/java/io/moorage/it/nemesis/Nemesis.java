@@ -96,7 +96,11 @@ final class Nemesis {
                     S3Clients.of(TestUsers.ADMIN, api.s3()), cluster.volume().name(), MAX_FILE_SIZE);
             List<Workload> workloads = Stream.concat(
                             workloads(VolumeClients.of(cluster.volume(), cluster.clients()), MAX_FILE_SIZE).stream(),
-                            Stream.of(s3))
+                            Stream.of(
+                                    s3,
+                                    new CloneWorkload(
+                                            cluster.clients().get(1),
+                                            cluster.volume().group())))
                     .filter(each -> workloadNames.isEmpty() || workloadNames.contains(each.name()))
                     .toList();
             ClientThreads threads = new ClientThreads(workloads, seed);
@@ -112,7 +116,7 @@ final class Nemesis {
                 anomalies.addAll(threads.stop());
             }
             if (anomalies.isEmpty()) {
-                anomalies.addAll(checkExtents(cluster));
+                anomalies.addAll(checkExtents(cluster, workloads));
             }
             measureInterruptions(workloads);
             for (Workload workload : workloads) {
@@ -148,9 +152,12 @@ final class Nemesis {
     }
 
     /** Compares the replicas of each group, and the groups with each other. */
-    private List<Anomaly> checkExtents(NodeCluster cluster) throws Exception {
+    private List<Anomaly> checkExtents(NodeCluster cluster, List<Workload> workloads) throws Exception {
         try {
             cluster.awaitCaughtUp();
+            for (Workload workload : workloads) {
+                workload.deleteVolumes();
+            }
             List<String> differences = cluster.extentWorker().finish();
             movedBytes = cluster.extentWorker().movedBytes();
             cluster.awaitCaughtUp();

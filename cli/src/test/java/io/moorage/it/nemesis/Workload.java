@@ -30,6 +30,9 @@ interface Workload {
      */
     void step(int client, SplittableRandom random) throws IOException;
 
+    /** Checks and deletes the volumes that the workload has created, before the groups are searched for leaked extents. */
+    default void deleteVolumes() throws IOException {}
+
     /** Runs the last reads, after all faults were repaired. */
     default void finish() throws IOException {}
 

@@ -2,7 +2,7 @@
  * Jepsen-style tests: real processes, real faults, and a check that everything clients saw is possible.
  *
  * <p>{@link io.moorage.it.nemesis.NemesisTest} starts a {@link io.moorage.it.nemesis.cluster.NodeCluster}, lets the
- * clients of eight {@link io.moorage.it.nemesis.Workload}s read and write, and injects
+ * clients of ten {@link io.moorage.it.nemesis.Workload}s read and write, and injects
  * {@link io.moorage.it.nemesis.cluster.Fault}s meanwhile: killed, paused and restarted processes, partitions, packet
  * loss, failing and wiped disks, wrong clocks. One seed determines the faults, so a failed run can be repeated. At the
  * end every workload checks its {@link io.moorage.it.nemesis.history.History}: keys and files must be

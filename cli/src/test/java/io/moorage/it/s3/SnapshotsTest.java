@@ -108,6 +108,66 @@ class SnapshotsTest {
     }
 
     @Test
+    void clonesHaveTheirStateAndOutliveTheirSources() {
+        assertThat(moorage(0, "volume clone $V@s $V-a")).contains("3 entries");
+        assertThat(moorage(0, "volume clone $V@s $V-a")).contains("exists already");
+        assertThat(moorage(4, "volume clone $V $V-a")).contains("no clone of that state");
+        assertThat(moorage(3, "volume clone $V@missing $V-b")).contains("has no snapshot");
+        assertThat(moorage(3, "volume clone $V@-1s $V-b")).contains("no history window");
+        assertThat(moorage(3, "volume clone system $V-b")).contains("own records");
+        s3.putObject(
+                b -> b.bucket(volume + "-a").key("sealed").serverSideEncryption("AES256"),
+                RequestBody.fromString(LARGE));
+        moorage(0, "volume set $V-a --history-window 1h");
+        Instant moment = Instant.now();
+        await().until(() -> System.currentTimeMillis() > moment.toEpochMilli());
+        moorage(0, "rm -r -f $V-a:");
+        moorage(0, "volume clone $V-a@" + moment + " $V-b");
+        moorage(0, "volume rm --force $V-a");
+        moorage(0, "snapshot rm $V@s");
+
+        assertThat(moorage(0, "cat $V:docs/a $V-b:docs/a $V-b:docs/large")).isEqualTo("newold" + LARGE);
+        assertThat(s3.getObjectAsBytes(b -> b.bucket(volume + "-b").key("sealed"))
+                        .asUtf8String())
+                .isEqualTo(LARGE);
+        assertThat(moorage(0, "volume show $V-b")).containsPattern("borrowed +195");
+        moorage(0, "fsck $V-b");
+        S3Fixture.resource(volume + "-b").delete();
+        assertThat(moorage(4, "volume clone $V $V-b")).contains("its data is still stored");
+        moorage(0, "volume rm --force $V-b");
+    }
+
+    @Test
+    void cloningNeedsTheRightToReadTheWholeSource() throws Exception {
+        AccessGrant target = new AccessGrant(volume + "-copy", "", AccessGrant.Access.ADMIN);
+        AccessGrant whole = new AccessGrant(volume, "", AccessGrant.Access.READ_ONLY);
+        assertThat(cloneAs(
+                        "clone-part",
+                        ClusterRole.NONE,
+                        target,
+                        new AccessGrant(volume, "docs", AccessGrant.Access.READ_ONLY)))
+                .isEqualTo(403);
+        assertThat(cloneAs("clone-operator", ClusterRole.OPERATOR, target)).isEqualTo(403);
+        assertThat(cloneAs("clone-reader", ClusterRole.NONE, whole)).isEqualTo(403);
+        assertThat(cloneAs("clone-owner", ClusterRole.NONE, target, whole)).isEqualTo(201);
+        s3.putBucketPolicy(b -> b.bucket(volume).policy("""
+                {"Version":"2012-10-17","Statement":[
+                {"Effect":"Deny","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::$V/secret"}]}
+                """.replace("$V", volume)));
+        assertThat(cloneAs("clone-denied", ClusterRole.NONE, target, whole)).isEqualTo(403);
+    }
+
+    private int cloneAs(String user, ClusterRole role, AccessGrant... grants) throws Exception {
+        String body = "{\"name\":\"$V-copy\",\"cloneFrom\":{\"volume\":\"$V\"}}".replace("$V", volume);
+        HttpRequest request = S3Fixture.apiRequest("/storage/volumes")
+                .setHeader("Authorization", TestUsers.basic(S3Fixture.users().create(user, role, List.of(grants))))
+                .setHeader("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(body))
+                .build();
+        return HTTP.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
+    }
+
+    @Test
     void restoreInStepsHasOneUndoSnapshot() {
         put("many/0", "x");
         Precondition always = Precondition.getDefaultInstance();

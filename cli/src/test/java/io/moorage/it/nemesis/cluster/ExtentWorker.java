@@ -75,7 +75,7 @@ public final class ExtentWorker implements AutoCloseable {
                 ClusterSnapshot snapshot = cluster.snapshot();
                 releases.deliver(snapshot);
                 if (random.nextInt(4) == 0) {
-                    report("while clients write", audit(snapshot, ExtentAudit.DEFAULT_GRACE, true));
+                    auditWhileClientsWrite(snapshot);
                 }
                 move(snapshot, random);
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
@@ -126,6 +126,14 @@ public final class ExtentWorker implements AutoCloseable {
             findings = findings.plus(audit.audit(snapshot, snapshot.current(home)));
         }
         return findings;
+    }
+
+    private void auditWhileClientsWrite(ClusterSnapshot snapshot) {
+        ExtentAudit audit = new ExtentAudit(client.extents(), client.calls(), ExtentAudit.DEFAULT_GRACE, true);
+        report("while clients write", audit.audit(snapshot, cluster.volume()));
+        // Extents of a volume that was just deleted are left over until its release is delivered.
+        ExtentAudit.Findings all = audit(snapshot, ExtentAudit.DEFAULT_GRACE, true);
+        report("while clients write", new ExtentAudit.Findings(all.extents(), all.lost(), 0));
     }
 
     private void report(String when, ExtentAudit.Findings findings) {
