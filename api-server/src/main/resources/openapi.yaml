@@ -579,7 +579,7 @@ components:
         replicas: {type: integer, description: Odd; the default is that of the cluster's groups or of the cloned volume}
         cloneFrom:
           type: object
-          description: The state with which the volume begins; without snapshot and at, the present one. Needs a grant to read the whole source
+          description: The state with which the volume begins; without snapshot and at, the present one. Needs the rights to read the whole source and to take snapshots of it
           required: [volume]
           additionalProperties: false
           properties:

@@ -382,8 +382,9 @@ class DataGroupsTest {
         check(clone, files);
 
         cluster.client().calls().submit(clone.volume(), delete, CallOptions.DEFAULT);
+        // Only the system volume remains.
         await().atMost(TIMEOUT)
-                .until(() -> snapshot().group(home).orElseThrow().description().getVolumes() == 0);
+                .until(() -> snapshot().group(home).orElseThrow().description().getVolumes() == 1);
         deliverReleases();
         assertThat(audit(home, Duration.ZERO, false)).isEqualTo(new ExtentAudit.Findings(0, 0, 0));
     }

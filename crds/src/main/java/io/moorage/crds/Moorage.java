@@ -37,6 +37,9 @@ public final class Moorage {
     /** Class path directory of the definitions, which are named {@code plural.moorage.io.yaml}. */
     public static final String DEFINITIONS = "/io/moorage/crds/";
 
+    /** Label of a volume on the storage nodes: the UID of the Volume for which it was cloned. */
+    public static final String CLONED_FOR = "moorage.io/cloned-for";
+
     private Moorage() {}
 
     /** All resource types, in the order in which their definitions are applied. */

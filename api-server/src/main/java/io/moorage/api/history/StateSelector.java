@@ -84,7 +84,7 @@ public record StateSelector(AuthorizedVolumes volumes, HttpExchange exchange, St
     }
 
     /**
-     * Checks that the sender may read the whole volume, and that it has the state.
+     * Checks that the sender may read the whole volume and take snapshots of it, and that it has the state.
      *
      * @param snapshot null, unless a snapshot is cloned
      * @param at null, unless a moment of the history window is cloned
@@ -94,6 +94,8 @@ public record StateSelector(AuthorizedVolumes volumes, HttpExchange exchange, St
             throw Problem.invalid("cloneFrom has both 'snapshot' and 'at'; give at most one");
         }
         exchange.authorizer().requireGrants();
+        // A clone pins a state of its source, loads its group, and keeps its bytes.
+        exchange.authorizer().checkManages(volume);
         exchange.authorizer().check(Permission.LIST, Scope.below(volume, ""));
         volumes.find(exchange, volume, "");
         CloneOrigin origin = new CloneOrigin(

@@ -254,8 +254,7 @@ final class KubernetesVolumes implements VolumeSettings {
 
     /** The operator would give a new Volume the data of a deleted one of its name, instead of cloning. */
     private void checkAdoptsNothing(String name) {
-        boolean hasData = !live.stored(name).stream().allMatch(live::isUnfinishedClone);
-        if (hasData && read(name) == null) {
+        if (!live.stored(name).isEmpty() && read(name) == null) {
             throw conflict(
                     name,
                     "was deleted, but its data is still stored; choose another name for the clone, or delete that data with force");
@@ -377,7 +376,7 @@ final class KubernetesVolumes implements VolumeSettings {
             }
             // The data first: if the name were free before, a new volume could adopt the data and lose it.
             VolumeResources.home(volume)
-                    .ifPresentOrElse(home -> deleteData(home, force), () -> deleteUnfinishedClone(volume));
+                    .ifPresentOrElse(home -> deleteData(home, force), () -> deletePendingClone(volume, force));
             resource.lockResourceVersion(volume.getMetadata().getResourceVersion())
                     .delete();
             return volume;
@@ -388,12 +387,19 @@ final class KubernetesVolumes implements VolumeSettings {
         return left.map(this::show);
     }
 
-    /** Otherwise a running round of the operator could complete it, and the next volume of its name would adopt it. */
-    private void deleteUnfinishedClone(Volume volume) {
-        if (volume.getSpec().cloneFrom() != null) {
-            live.stored(volume.getMetadata().getName()).stream()
-                    .filter(live::isUnfinishedClone)
-                    .forEach(clone -> deleteData(clone, true));
+    /** Deletes the data of a clone that the status does not name yet. Otherwise the next volume of its name could adopt it. */
+    private void deletePendingClone(Volume volume, boolean force) {
+        if (volume.getSpec().cloneFrom() == null) {
+            return;
+        }
+        MetadataItem label = MetadataItem.newBuilder()
+                .setName(Moorage.CLONED_FOR)
+                .setValue(volume.getMetadata().getUid())
+                .build();
+        for (VolumeRef stored : live.stored(volume.getMetadata().getName())) {
+            live.reportedVolume(stored)
+                    .filter(clone -> clone.volume().getSpec().getLabelsList().contains(label))
+                    .ifPresent(clone -> live.delete(stored, force));
         }
     }
 

@@ -120,12 +120,6 @@ final class LiveCluster {
                 .toList();
     }
 
-    boolean isUnfinishedClone(VolumeRef volume) {
-        return volumes(volume.group())
-                .getOrDefault(volume.id(), Volume.getDefaultInstance())
-                .hasCloning();
-    }
-
     /** Whether a group has a volume of this name, or does not answer. */
     boolean mayStore(GroupId group, String name) {
         Map<Long, Volume> stored = volumes(group);

@@ -138,17 +138,17 @@ class SnapshotsTest {
     }
 
     @Test
-    void cloningNeedsTheRightToReadTheWholeSource() throws Exception {
+    void cloningNeedsTheRightsToManageAndReadTheSource() throws Exception {
         AccessGrant target = new AccessGrant(volume + "-copy", "", AccessGrant.Access.ADMIN);
-        AccessGrant whole = new AccessGrant(volume, "", AccessGrant.Access.READ_ONLY);
+        AccessGrant whole = new AccessGrant(volume, "", AccessGrant.Access.ADMIN);
         assertThat(cloneAs(
-                        "clone-part",
+                        "clone-reader",
                         ClusterRole.NONE,
                         target,
-                        new AccessGrant(volume, "docs", AccessGrant.Access.READ_ONLY)))
+                        new AccessGrant(volume, "", AccessGrant.Access.READ_ONLY)))
                 .isEqualTo(403);
         assertThat(cloneAs("clone-operator", ClusterRole.OPERATOR, target)).isEqualTo(403);
-        assertThat(cloneAs("clone-reader", ClusterRole.NONE, whole)).isEqualTo(403);
+        assertThat(cloneAs("clone-no-target", ClusterRole.NONE, whole)).isEqualTo(403);
         assertThat(cloneAs("clone-owner", ClusterRole.NONE, target, whole)).isEqualTo(201);
         s3.putBucketPolicy(b -> b.bucket(volume).policy("""
                 {"Version":"2012-10-17","Statement":[

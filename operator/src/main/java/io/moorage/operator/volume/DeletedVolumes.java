@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * deletion never waits. Instead, this class compares what the storage nodes have with what Kubernetes has:
  *
  * <ol>
- *   <li>A volume without a Volume is deleted at once if it is empty, or an unfinished clone.
+ *   <li>A volume without a Volume is deleted at once if it is empty, or an unfinished clone whose source exists.
  *   <li>Otherwise the time is written to a label of the volume on the storage nodes. The data stays for ever if the last
  *       deletionPolicy was Retain, and else until spec.keepDeletedFor has passed since that time, or the volume's history window
  *       if that is longer.
@@ -204,7 +204,10 @@ public final class DeletedVolumes {
             boolean isEmpty = usage.getEntries() == 0 && usage.getKeptVersions() == 0 && !hasHistory;
             Optional<Instant> since = StoredLabels.deletedSince(volume.getSpec());
             Optional<String> obstacle = obstacle(volume);
-            if ((isEmpty || volume.hasCloning()) && obstacle.isEmpty()) {
+            if (volume.hasCloning() && since.isEmpty() && delete(group, volume, false)) {
+                return Optional.empty();
+            }
+            if (isEmpty && !volume.hasCloning() && obstacle.isEmpty()) {
                 return delete(group, volume, false) ? Optional.empty() : since.map(time -> show(group, volume, time));
             }
             if (since.isEmpty()) {

@@ -148,7 +148,7 @@ record VolumeAssessment(
     /** Why parts of the volume have another number of replicas than the spec says. */
     private static Optional<Explanation> otherNumberOfReplicas(
             Volume resource, StorageCluster cluster, GroupVolumes home, io.moorage.protocol.v1.Volume volume) {
-        int replicas = resource.getSpec().replicas();
+        int replicas = Math.max(resource.getSpec().replicas(), volume.getBorrowerReplicas());
         int nodes = cluster.getSpec().nodes();
         String clusterName = cluster.getMetadata().getName();
         if (replicas > nodes) {

@@ -2,6 +2,8 @@ package io.moorage.operator.volume;
 
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.rpc.CallFailure;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.operator.backup.VolumeRestores;
 import io.moorage.operator.common.EventRecorder;
@@ -25,9 +27,6 @@ final class VolumeCloning {
     /** Reason of the condition Ready while a clone cannot begin or continue. */
     static final String BLOCKED = "CloneBlocked";
 
-    /** Label on the storage nodes: the UID of the Volume that asked for the clone. */
-    private static final String REQUESTED_BY = "moorage.io/cloned-for";
-
     private static final Duration ROUND = Duration.ofSeconds(2);
 
     private final VolumeOperations operations;
@@ -50,13 +49,14 @@ final class VolumeCloning {
      */
     VolumeAssessment step(VolumeSpec desired, Function<Volume, VolumeAssessment> whenComplete) {
         Optional<String> uid = Optional.of(resource.getMetadata().getUid());
-        VolumeSpec spec = StoredLabels.set(desired, REQUESTED_BY, uid);
+        VolumeSpec spec = StoredLabels.set(desired, Moorage.CLONED_FOR, uid);
         try {
             List<Volume> volumes = operations.volumes(group.id(), Consistency.CONSISTENCY_STRONG);
             Volume clone = named(volumes, spec.getName()).orElseGet(() -> start(volumes, spec));
             group.put(clone);
             if (clone.hasCloning()
-                    && !StoredLabels.get(clone.getSpec(), REQUESTED_BY).equals(uid)) {
+                    && !StoredLabels.get(clone.getSpec(), Moorage.CLONED_FOR).equals(uid)
+                    && hasSource(volumes, clone)) {
                 operations.delete(group.id(), clone.getId(), false);
                 group.remove(clone.getId());
                 // Names no group, because this Volume may belong in another one.
@@ -75,8 +75,15 @@ final class VolumeCloning {
                                     "Cloning", "cloned " + clone.getUsage().getEntries() + " entries so far"))
                     : whenComplete.apply(clone);
         } catch (MoorageException e) {
-            return VolumeAssessment.unavailable(new Explanation(BLOCKED, e.getMessage()));
+            return VolumeAssessment.unavailable(
+                    new Explanation(CallFailure.isTransient(e.code()) ? "Creating" : BLOCKED, e.getMessage()));
         }
+    }
+
+    /** An unfinished clone without its source is the only copy. A new Volume adopts it, like any data of its name. */
+    private static boolean hasSource(List<Volume> volumes, Volume clone) {
+        return volumes.stream()
+                .anyMatch(volume -> volume.getId() == clone.getCloning().getSourceId());
     }
 
     private Volume start(List<Volume> volumes, VolumeSpec spec) {
@@ -90,6 +97,12 @@ final class VolumeCloning {
         if (VolumeRestores.isUnfinished(source.getSpec())
                 || FormerBucket.unfinished(source.getSpec()).isPresent()) {
             throw blocked("volume " + from.volume() + " is still being filled; it will be cloned when it is ready");
+        }
+        int replicas = group.group().replicasOf(source);
+        if (resource.getSpec().replicas() > replicas) {
+            throw blocked("spec.replicas is " + resource.getSpec().replicas() + ", but volume " + from.volume()
+                    + " has " + replicas
+                    + ", and all its data would be copied; lower spec.replicas, or raise that of the source");
         }
         if (from.at() != null) {
             checkIsPast(from.at());
@@ -109,6 +122,10 @@ final class VolumeCloning {
     }
 
     private Volume copy(Volume unfinished, VolumeSpec spec) {
+        if (spec.getReplicas() == 0) {
+            throw blocked("spec.replicas is " + resource.getSpec().replicas()
+                    + ", more than the cluster has nodes; lower it");
+        }
         Volume clone = unfinished;
         if (!clone.getSpec().equals(spec)) {
             // A clone that has reached its quota continues with a larger one.

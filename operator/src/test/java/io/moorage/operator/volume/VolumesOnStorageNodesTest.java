@@ -154,13 +154,17 @@ class VolumesOnStorageNodesTest {
         assertThat(get("replaced").getStatus().entries()).isZero();
 
         delete("abandoned");
+        deleteData();
         delete("v");
+        deleteData();
+        // It is the only copy now, so it is retained.
+        delete("copy");
         deleteData();
         assertThat(nodes.client().volumes(source.group(), CallOptions.DEFAULT))
                 .extracting(volume -> volume.getSpec().getName())
                 .doesNotContain("v", "abandoned");
         create("v", spec -> {});
-        edit("copy", spec -> spec.maxEntries(2L));
+        create("copy", spec -> spec.maxEntries(2L));
         awaitReady("v");
         awaitReady("copy");
         assertThat(get("v").getStatus().entries()).isZero();

@@ -69,9 +69,11 @@ final class PinOperations {
     }
 
     void releaseSourceOf(VolumeState clone) {
-        release(
-                context.volumes.requireAny(clone.cloning.getSourceId()),
-                ReleasePin.newBuilder().setName(pinName(clone)).build());
+        VolumeState source = context.volumes.byId(clone.cloning.getSourceId());
+        // It is gone only if a client has released the pin.
+        if (source != null) {
+            release(source, ReleasePin.newBuilder().setName(pinName(clone)).build());
+        }
     }
 
     private static String pinName(VolumeState clone) {

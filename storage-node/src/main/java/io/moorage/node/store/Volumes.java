@@ -215,6 +215,9 @@ final class Volumes {
                             + " are. Keep it, or delete those volumes first");
         }
         if (volume.cloning != null) {
+            if (!delete.getForce()) {
+                checkSourceExists(volume);
+            }
             pins.releaseSourceOf(volume);
         } else if (!delete.getForce()) {
             checkEmpty(context, volume);
@@ -249,6 +252,15 @@ final class Volumes {
         context.droppedVolumes.add(volume.id);
         borrowed.borrowerDeleted(volume);
         volume.placements.groups().forEach(group -> context.outbox.releaseAll(group, volume.ownerId));
+    }
+
+    private void checkSourceExists(VolumeState clone) {
+        VolumeState source = byId.get(clone.cloning.getSourceId());
+        if (source != null && source.tombstone != null) {
+            throw notEmpty("volume '" + clone.spec.getName()
+                    + "' is an unfinished clone, and all that is left of deleted volume '" + source.spec.getName()
+                    + "'; let it finish, or force the deletion");
+        }
     }
 
     private static void checkEmpty(ApplyContext context, VolumeState volume) {
