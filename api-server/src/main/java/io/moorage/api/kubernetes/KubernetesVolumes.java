@@ -227,7 +227,14 @@ final class KubernetesVolumes implements VolumeSettings {
     private record Creation(Volume volume, boolean existed) {}
 
     private Creation create(VolumeRequest request, UnaryOperator<VolumeSpec> settings, Duration wait) {
-        Volume desired = VolumeResources.of(request, kubernetes.namespace(), kubernetes.cluster(), defaultReplicas());
+        int replicas = request.cloneFrom()
+                .flatMap(origin -> find(origin.volume()))
+                .map(source -> source.spec().replicas())
+                .orElseGet(this::defaultReplicas);
+        Volume desired = VolumeResources.of(request, kubernetes.namespace(), kubernetes.cluster(), replicas);
+        if (request.cloneFrom().isPresent()) {
+            checkAdoptsNothing(request.name());
+        }
         desired.setSpec(settings.apply(desired.getSpec()));
         long end = System.nanoTime() + wait.toNanos();
         Volume there;
@@ -245,6 +252,15 @@ final class KubernetesVolumes implements VolumeSettings {
         return new Creation(await(there, VolumeResources::isUsable, end), existed);
     }
 
+    /** The operator would give a new Volume the data of a deleted one of its name, instead of cloning. */
+    private void checkAdoptsNothing(String name) {
+        if (!live.stored(name).isEmpty() && read(name) == null) {
+            throw conflict(
+                    name,
+                    "was deleted, but its data is still stored; choose another name for the clone, or delete that data with force");
+        }
+    }
+
     private Volume existing(VolumeRequest request) {
         Volume volume = read(request.name());
         if (volume == null || VolumeResources.isBeingDeleted(volume)) {
@@ -253,6 +269,11 @@ final class KubernetesVolumes implements VolumeSettings {
         if (!watch.belongsToCluster(volume)) {
             throw conflict(
                     request.name(), "exists already, in another StorageCluster of the namespace; choose another name");
+        }
+        if (request.cloneFrom()
+                .filter(origin -> !VolumeResources.isCloneOf(volume, origin))
+                .isPresent()) {
+            throw conflict(request.name(), "exists already, and is no clone of that state; choose another name");
         }
         if (!VolumeResources.matches(volume, request)) {
             throw conflict(request.name(), "exists already, with other settings; change it with PATCH");
@@ -354,7 +375,8 @@ final class KubernetesVolumes implements VolumeSettings {
                 throw notFound(name);
             }
             // The data first: if the name were free before, a new volume could adopt the data and lose it.
-            VolumeResources.home(volume).ifPresent(home -> deleteData(home, force));
+            VolumeResources.home(volume)
+                    .ifPresentOrElse(home -> deleteData(home, force), () -> deletePendingClone(volume, force));
             resource.lockResourceVersion(volume.getMetadata().getResourceVersion())
                     .delete();
             return volume;
@@ -363,6 +385,22 @@ final class KubernetesVolumes implements VolumeSettings {
         Optional<Volume> left = awaitGone(name, deleted, end);
         live.invalidate();
         return left.map(this::show);
+    }
+
+    /** Deletes the data of a clone that the status does not name yet. Otherwise the next volume of its name could adopt it. */
+    private void deletePendingClone(Volume volume, boolean force) {
+        if (volume.getSpec().cloneFrom() == null) {
+            return;
+        }
+        MetadataItem label = MetadataItem.newBuilder()
+                .setName(Moorage.CLONED_FOR)
+                .setValue(volume.getMetadata().getUid())
+                .build();
+        for (VolumeRef stored : live.stored(volume.getMetadata().getName())) {
+            live.reportedVolume(stored)
+                    .filter(clone -> clone.volume().getSpec().getLabelsList().contains(label))
+                    .ifPresent(clone -> live.delete(stored, force));
+        }
     }
 
     /** Deletes what the storage nodes have of a volume that was deleted before. */
