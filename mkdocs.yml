@@ -32,6 +32,7 @@ nav:
       - how-to/run-on-kubernetes.md
       - how-to/go-back-in-time.md
       - how-to/back-up-and-restore.md
+      - how-to/replicate-to-a-second-site.md
       - how-to/sign-in.md
       - how-to/handle-failures.md
       - how-to/answer-alerts.md

@@ -274,3 +274,19 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="MoorageBackupOverdue", alertstate="firing", severity="warning", namespace="storage", schedule="nightly"}', value: 1}
           - {labels: 'ALERTS{alertname="MoorageBackupDegraded", alertstate="firing", severity="warning", namespace="storage", schedule="weekly"}', value: 1}
+  - name: a second site that falls behind, and one that was never complete
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x100'}
+      - {series: 'moorage_replication_checkpoint_seconds{namespace="storage", volume="cut"}', values: '0+60x10 600x60'}
+      - {series: 'moorage_replication_checkpoint_seconds{namespace="storage", volume="idle"}', values: '0+60x70'}
+      - {series: 'moorage_replication_healthy{namespace="storage", volume="new"}', values: '0x70'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageReplicationBehind", alertstate="firing", severity="warning", namespace="storage", volume="cut"}', value: 1}
+          - {labels: 'ALERTS{alertname="MoorageReplicationUnhealthy", alertstate="firing", severity="warning", namespace="storage", volume="new"}', value: 1}

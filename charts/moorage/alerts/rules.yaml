@@ -185,6 +185,26 @@ groups:
           runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragebackupdegraded
           summary: ScheduledBackup {{ $labels.namespace }}/{{ $labels.schedule }} has failed, or its repository is damaged.
           description: Its condition Degraded says what is wrong.
+      - alert: MoorageReplicationBehind
+        # An idle volume gets a checkpoint every minute, so this also fires at a standby whose primary is gone.
+        expr: time() - max by (namespace, volume) (moorage_replication_checkpoint_seconds) > 600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereplicationbehind
+          summary: >-
+            The copy of Volume {{ $labels.namespace }}/{{ $labels.volume }} at its second site is {{ $value | humanizeDuration }} old.
+          description: What was written since would be lost with the primary.
+      - alert: MoorageReplicationUnhealthy
+        expr: max by (namespace, volume) (moorage_replication_healthy) == 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereplicationunhealthy
+          summary: Volume {{ $labels.namespace }}/{{ $labels.volume }} is not fully replicated.
+          description: Its condition Replicating says what is wrong.
       - alert: MoorageOperatorAbsent
         expr: absent(up{job="moorage", namespace="moorage-system"} == 1)
         for: 15m

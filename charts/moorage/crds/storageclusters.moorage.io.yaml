@@ -5395,6 +5395,56 @@ spec:
                     - message: "must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly"
                       rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
                 type: object
+              sites:
+                description: Other clusters and object stores to which Volumes of this cluster may replicate. At most 16 items. Each site needs its own name.
+                items:
+                  properties:
+                    credentialsSecretRef:
+                      description: "Secret with the entries accessKeyId and secretAccessKey, and ca.crt if no public authority has issued the site's certificate. In another cluster, the user needs an Admin grant for each target volume."
+                      properties:
+                        name:
+                          description: Name of the resource. It is in the same namespace.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    endpoint:
+                      description: "URL of the other cluster's REST API, or of the object store. With http://, data and credentials are not encrypted."
+                      maxLength: 512
+                      minLength: 1
+                      pattern: "^https?://[!-~]+$"
+                      type: string
+                    name:
+                      description: Name by which Volumes refer to the site.
+                      maxLength: 63
+                      minLength: 1
+                      pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                      type: string
+                    region:
+                      description: Region of the buckets. Required by some object stores.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                    type:
+                      default: Moorage
+                      description: "Moorage: another cluster, whose standby volumes can be promoted. S3: any object store with the S3 API. Defaults to Moorage."
+                      enum:
+                      - Moorage
+                      - S3
+                      type: string
+                  required:
+                  - credentialsSecretRef
+                  - endpoint
+                  - name
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-validations:
+                - message: each site needs its own name
+                  rule: "self.all(a, self.exists_one(b, a.name == b.name))"
               storage:
                 default: {}
                 description: Disk of each storage node.
@@ -11255,6 +11305,56 @@ spec:
                     - message: "must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly"
                       rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
                 type: object
+              sites:
+                description: Other clusters and object stores to which Volumes of this cluster may replicate. At most 16 items. Each site needs its own name.
+                items:
+                  properties:
+                    credentialsSecretRef:
+                      description: "Secret with the entries accessKeyId and secretAccessKey, and ca.crt if no public authority has issued the site's certificate. In another cluster, the user needs an Admin grant for each target volume."
+                      properties:
+                        name:
+                          description: Name of the resource. It is in the same namespace.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    endpoint:
+                      description: "URL of the other cluster's REST API, or of the object store. With http://, data and credentials are not encrypted."
+                      maxLength: 512
+                      minLength: 1
+                      pattern: "^https?://[!-~]+$"
+                      type: string
+                    name:
+                      description: Name by which Volumes refer to the site.
+                      maxLength: 63
+                      minLength: 1
+                      pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                      type: string
+                    region:
+                      description: Region of the buckets. Required by some object stores.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                    type:
+                      default: Moorage
+                      description: "Moorage: another cluster, whose standby volumes can be promoted. S3: any object store with the S3 API. Defaults to Moorage."
+                      enum:
+                      - Moorage
+                      - S3
+                      type: string
+                  required:
+                  - credentialsSecretRef
+                  - endpoint
+                  - name
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-validations:
+                - message: each site needs its own name
+                  rule: "self.all(a, self.exists_one(b, a.name == b.name))"
               storage:
                 default: {}
                 description: Disk of each storage node.

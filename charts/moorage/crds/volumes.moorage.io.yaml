@@ -60,6 +60,14 @@ spec:
       name: Versioning
       priority: 1
       type: string
+    - jsonPath: .status.replication.role
+      name: Role
+      priority: 1
+      type: string
+    - jsonPath: .status.replication.lagSeconds
+      name: Lag
+      priority: 1
+      type: integer
     - jsonPath: .metadata.creationTimestamp
       name: Age
       priority: 0
@@ -357,6 +365,19 @@ spec:
                 x-kubernetes-validations:
                 - message: "must be a JSON document that begins with {"
                   rule: "self.startsWith('{')"
+              promotion:
+                description: "Permits a standby to become the primary. Each value works once, and may stay in the resource."
+                properties:
+                  forceEpoch:
+                    description: "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then, and the former primary accepts writes until one site reaches the other. At least 2."
+                    minimum: 2
+                    type: integer
+                  token:
+                    description: status.replication.demotionToken of the former primary. It proves that that volume is read-only and that this one has all its writes.
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                type: object
               replicas:
                 default: 3
                 description: "Number of storage nodes that store the data. 3 tolerate the loss of 1 node, 5 of 2. An even number would tolerate no more than the odd number below it. Can change while the volume is in use. Defaults to 3. From 1 to 7. Must be odd: 1, 3, 5 or 7."
@@ -366,6 +387,28 @@ spec:
                 x-kubernetes-validations:
                 - message: "must be odd: 1, 3, 5 or 7"
                   rule: self % 2 == 1
+              replicateTo:
+                description: "Second site to which the volume sends its changes, asynchronously, while it is the primary. Removing the field leaves the target as it is; adding it again copies everything. Must name the other site while role is Standby."
+                properties:
+                  allowMassDeletion:
+                    default: false
+                    description: "If false, replication pauses while this volume has less than a tenth of the entries of the target, so that emptying it by mistake does not empty the target. Defaults to false."
+                    type: boolean
+                  site:
+                    description: Name of a site in spec.sites of the StorageCluster.
+                    maxLength: 63
+                    minLength: 1
+                    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                    type: string
+                  volume:
+                    description: "Name of the standby volume or of the bucket at that site. It must exist, and be empty at first. If omitted, the name of this Volume."
+                    maxLength: 63
+                    minLength: 1
+                    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                    type: string
+                required:
+                - site
+                type: object
               restoreFrom:
                 description: "Backup from which the volume is filled when it is created. It serves requests when everything is there. If the cluster has data of this volume already, nothing is restored."
                 properties:
@@ -435,6 +478,12 @@ spec:
                 required:
                 - repository
                 type: object
+              role:
+                description: "Primary: clients can write. Standby: the volume is read-only and follows the other site. Changing to Standby demotes the volume; changing to Primary also needs promotion. If omitted, Primary."
+                enum:
+                - Primary
+                - Standby
+                type: string
               s3:
                 description: What only the S3 API knows about the volume.
                 properties:
@@ -646,6 +695,9 @@ spec:
             - fieldPath: .versioning
               message: must be Enabled while objectLock is enabled
               rule: '!has(self.objectLock) || !self.objectLock.enabled || self.versioning == ''Enabled'''
+            - fieldPath: .replicateTo
+              message: must name the other site while role is Standby
+              rule: '!has(self.role) || self.role != ''Standby'' || has(self.replicateTo)'
           status:
             description: "Observed state, written by the operator."
             properties:
@@ -756,6 +808,36 @@ spec:
                 x-kubernetes-list-map-keys:
                 - nodeId
                 x-kubernetes-list-type: map
+              replication:
+                description: Role and lag of a volume that has a second site. The condition Replicating reports problems.
+                properties:
+                  checkpointTime:
+                    description: "The target has every write that was acknowledged before this time, by the primary's clock. Absent until the first copy is complete."
+                    format: date-time
+                    type: string
+                  demotionToken:
+                    description: "After a demotion: the value for spec.promotion.token at the other site."
+                    type: string
+                  divergedSnapshot:
+                    description: Snapshot with the writes that the latest rollback removed. It stays until you delete it.
+                    type: string
+                  epoch:
+                    description: "1 for the first primary, and 1 more for each promotion that this site knows of."
+                    type: integer
+                  lagBytes:
+                    description: "On a primary: sum of the sizes of the entries that have changed since checkpointTime."
+                    format: int64
+                    type: integer
+                  lagEntries:
+                    description: "On a primary: number of keys that were written or deleted since checkpointTime."
+                    type: integer
+                  lagSeconds:
+                    description: "On a primary: upper bound for the age of the oldest write that the target lacks; 0 if it lacks none."
+                    type: integer
+                  role:
+                    description: "Primary, Demoting, Standby, Resyncing, Promoting or Fenced. Only a Primary accepts writes."
+                    type: string
+                type: object
               used:
                 description: "usedBytes in a readable form, such as 1.5Gi."
                 type: string
@@ -826,6 +908,14 @@ spec:
       name: Versioning
       priority: 1
       type: string
+    - jsonPath: .status.replication.role
+      name: Role
+      priority: 1
+      type: string
+    - jsonPath: .status.replication.lagSeconds
+      name: Lag
+      priority: 1
+      type: integer
     - jsonPath: .metadata.creationTimestamp
       name: Age
       priority: 0
@@ -1125,6 +1215,19 @@ spec:
                 x-kubernetes-validations:
                 - message: "must be a JSON document that begins with {"
                   rule: "self.startsWith('{')"
+              promotion:
+                description: "Permits a standby to become the primary. Each value works once, and may stay in the resource."
+                properties:
+                  forceEpoch:
+                    description: "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then, and the former primary accepts writes until one site reaches the other. At least 2."
+                    minimum: 2
+                    type: integer
+                  token:
+                    description: status.replication.demotionToken of the former primary. It proves that that volume is read-only and that this one has all its writes.
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                type: object
               replicas:
                 default: 3
                 description: "Number of storage nodes that store the data. 3 tolerate the loss of 1 node, 5 of 2. An even number would tolerate no more than the odd number below it. Can change while the volume is in use. Defaults to 3. From 1 to 7. Must be odd: 1, 3, 5 or 7."
@@ -1134,6 +1237,28 @@ spec:
                 x-kubernetes-validations:
                 - message: "must be odd: 1, 3, 5 or 7"
                   rule: self % 2 == 1
+              replicateTo:
+                description: "Second site to which the volume sends its changes, asynchronously, while it is the primary. Removing the field leaves the target as it is; adding it again copies everything. Must name the other site while role is Standby."
+                properties:
+                  allowMassDeletion:
+                    default: false
+                    description: "If false, replication pauses while this volume has less than a tenth of the entries of the target, so that emptying it by mistake does not empty the target. Defaults to false."
+                    type: boolean
+                  site:
+                    description: Name of a site in spec.sites of the StorageCluster.
+                    maxLength: 63
+                    minLength: 1
+                    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                    type: string
+                  volume:
+                    description: "Name of the standby volume or of the bucket at that site. It must exist, and be empty at first. If omitted, the name of this Volume."
+                    maxLength: 63
+                    minLength: 1
+                    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                    type: string
+                required:
+                - site
+                type: object
               restoreFrom:
                 description: "Backup from which the volume is filled when it is created. It serves requests when everything is there. If the cluster has data of this volume already, nothing is restored."
                 properties:
@@ -1203,6 +1328,12 @@ spec:
                 required:
                 - repository
                 type: object
+              role:
+                description: "Primary: clients can write. Standby: the volume is read-only and follows the other site. Changing to Standby demotes the volume; changing to Primary also needs promotion. If omitted, Primary."
+                enum:
+                - Primary
+                - Standby
+                type: string
               s3:
                 description: What only the S3 API knows about the volume.
                 properties:
@@ -1414,6 +1545,9 @@ spec:
             - fieldPath: .versioning
               message: must be Enabled while objectLock is enabled
               rule: '!has(self.objectLock) || !self.objectLock.enabled || self.versioning == ''Enabled'''
+            - fieldPath: .replicateTo
+              message: must name the other site while role is Standby
+              rule: '!has(self.role) || self.role != ''Standby'' || has(self.replicateTo)'
           status:
             description: "Observed state, written by the operator."
             properties:
@@ -1524,6 +1658,36 @@ spec:
                 x-kubernetes-list-map-keys:
                 - nodeId
                 x-kubernetes-list-type: map
+              replication:
+                description: Role and lag of a volume that has a second site. The condition Replicating reports problems.
+                properties:
+                  checkpointTime:
+                    description: "The target has every write that was acknowledged before this time, by the primary's clock. Absent until the first copy is complete."
+                    format: date-time
+                    type: string
+                  demotionToken:
+                    description: "After a demotion: the value for spec.promotion.token at the other site."
+                    type: string
+                  divergedSnapshot:
+                    description: Snapshot with the writes that the latest rollback removed. It stays until you delete it.
+                    type: string
+                  epoch:
+                    description: "1 for the first primary, and 1 more for each promotion that this site knows of."
+                    type: integer
+                  lagBytes:
+                    description: "On a primary: sum of the sizes of the entries that have changed since checkpointTime."
+                    format: int64
+                    type: integer
+                  lagEntries:
+                    description: "On a primary: number of keys that were written or deleted since checkpointTime."
+                    type: integer
+                  lagSeconds:
+                    description: "On a primary: upper bound for the age of the oldest write that the target lacks; 0 if it lacks none."
+                    type: integer
+                  role:
+                    description: "Primary, Demoting, Standby, Resyncing, Promoting or Fenced. Only a Primary accepts writes."
+                    type: string
+                type: object
               used:
                 description: "usedBytes in a readable form, such as 1.5Gi."
                 type: string

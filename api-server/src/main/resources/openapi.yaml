@@ -143,6 +143,12 @@ paths:
       summary: Make a volume, directory or file equal to an earlier state; the present state becomes a snapshot
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Restore'}}}}
       responses: {'200': {description: 'Numbers of keys (added, changed, removed), and undoSnapshot, which is null if nothing changed'}, default: {$ref: '#/components/responses/Problem'}}
+  /storage/volumes/{volume}/replication:
+    parameters: [{$ref: '#/components/parameters/volume'}]
+    post:
+      summary: Receive changes from the volume's other site; only for Moorage's operator
+      requestBody: {description: 'A length-delimited StandbyRequest of standby.proto, and then its content', required: true, content: {application/x-protobuf: {}}}
+      responses: {'200': {description: A StandbyResponse}, default: {$ref: '#/components/responses/Problem'}}
   /storage/volumes/{volume}/files:
     parameters: [{$ref: '#/components/parameters/volume'}]
     get: {summary: List the top directory of a volume, responses: {'200': {$ref: '#/components/responses/Listing'}, default: {$ref: '#/components/responses/Problem'}}}

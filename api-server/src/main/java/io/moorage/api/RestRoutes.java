@@ -121,6 +121,7 @@ final class RestRoutes {
                 post("/storage/volumes/{volume}/files/*", WRITES_ENTRIES, writes::post),
                 delete("/storage/volumes/{volume}/files", WRITES_ENTRIES, writes::delete),
                 delete("/storage/volumes/{volume}/files/*", WRITES_ENTRIES, writes::delete),
+                post("/storage/volumes/{volume}/replication", WRITES_ENTRIES, writes::replicate),
                 get("/storage/volumes/{volume}/unreadable", READS_ENTRIES, reads::unreadable),
                 post("/storage/volumes/{volume}/check", MANAGES_VOLUMES, reads::check));
     }

@@ -24,6 +24,7 @@ import io.moorage.it.s3.S3Clients;
 import io.moorage.operator.backup.CopyTasks;
 import io.moorage.operator.backup.VolumeRestores;
 import io.moorage.operator.common.EventRecorder;
+import io.moorage.operator.replication.VolumeSites;
 import io.moorage.operator.volume.GrpcVolumeOperations;
 import io.moorage.operator.volume.VolumeCatalogs;
 import io.moorage.operator.volume.VolumeOperations;
@@ -188,6 +189,7 @@ class BucketUpgradeTest {
                 new VolumeReconciler(
                         catalogs,
                         new VolumeRestores(cluster.admin, null, null, new CopyTasks()),
+                        new VolumeSites(null, null, null, null),
                         new EventRecorder(cluster.admin, InstantSource.system()),
                         InstantSource.system()),
                 config -> config.settingNamespace(RestCluster.NAMESPACE));

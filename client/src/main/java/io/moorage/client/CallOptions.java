@@ -14,16 +14,22 @@ import java.util.UUID;
  * @param asOfVersion reads, and the sources of copies, use the state as of this version; 0 = the present one
  * @param idempotencyKey identifies a command that other clients may send again; the group applies it once. Only for
  *     calls that send a single command
+ * @param fence fencing token with which replication writes to a standby; 0 for clients
  */
 public record CallOptions(
-        Consistency consistency, Duration deadline, long minVersion, long asOfVersion, Optional<UUID> idempotencyKey) {
+        Consistency consistency,
+        Duration deadline,
+        long minVersion,
+        long asOfVersion,
+        Optional<UUID> idempotencyKey,
+        long fence) {
 
     public static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(15);
     public static final CallOptions DEFAULT =
-            new CallOptions(Consistency.CONSISTENCY_UNSPECIFIED, DEFAULT_DEADLINE, 0, 0, Optional.empty());
+            new CallOptions(Consistency.CONSISTENCY_UNSPECIFIED, DEFAULT_DEADLINE, 0, 0, Optional.empty(), 0);
 
     public CallOptions withConsistency(Consistency value) {
-        return new CallOptions(value, deadline, minVersion, asOfVersion, idempotencyKey);
+        return new CallOptions(value, deadline, minVersion, asOfVersion, idempotencyKey, fence);
     }
 
     /** Sets the consistency if it is unspecified. */
@@ -32,14 +38,18 @@ public record CallOptions(
     }
 
     public CallOptions withDeadline(Duration value) {
-        return new CallOptions(consistency, value, minVersion, asOfVersion, idempotencyKey);
+        return new CallOptions(consistency, value, minVersion, asOfVersion, idempotencyKey, fence);
     }
 
     public CallOptions withAsOfVersion(long value) {
-        return new CallOptions(consistency, deadline, minVersion, value, idempotencyKey);
+        return new CallOptions(consistency, deadline, minVersion, value, idempotencyKey, fence);
     }
 
     public CallOptions withIdempotencyKey(Optional<UUID> value) {
-        return new CallOptions(consistency, deadline, minVersion, asOfVersion, value);
+        return new CallOptions(consistency, deadline, minVersion, asOfVersion, value, fence);
+    }
+
+    public CallOptions withFence(long value) {
+        return new CallOptions(consistency, deadline, minVersion, asOfVersion, idempotencyKey, value);
     }
 }

@@ -3,6 +3,7 @@ package io.moorage.client;
 import com.google.common.io.CountingInputStream;
 import com.google.protobuf.ByteString;
 import io.moorage.client.placement.VolumeCheck;
+import io.moorage.client.replication.VolumeReplication;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
@@ -76,6 +77,11 @@ record GroupVolumeStore(
     @Override
     public VolumeHistory history() {
         return new VolumeHistory(this, calls, pins);
+    }
+
+    @Override
+    public VolumeReplication replication() {
+        return new VolumeReplication(this, calls);
     }
 
     @Override

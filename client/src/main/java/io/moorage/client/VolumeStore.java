@@ -1,6 +1,7 @@
 package io.moorage.client;
 
 import io.moorage.client.placement.VolumeCheck;
+import io.moorage.client.replication.VolumeReplication;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ListResponse;
@@ -35,6 +36,9 @@ public interface VolumeStore {
 
     /** The snapshots and other earlier states of this volume. */
     VolumeHistory history();
+
+    /** The part of this volume in the replication between two sites. */
+    VolumeReplication replication();
 
     /**
      * Returns a view of the volume in which keys may begin with U+0001. API front ends keep their own records under

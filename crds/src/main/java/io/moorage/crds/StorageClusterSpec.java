@@ -126,6 +126,13 @@ public record StorageClusterSpec(
         @JsonPropertyDescription("Storage nodes under maintenance: cordoned or drained.") @Size(max = 100)
         List<Maintenance> maintenance,
 
+        @JsonPropertyDescription("Other clusters and object stores to which Volumes of this cluster may replicate.")
+        @Size(max = 16)
+        @ValidationRule(
+                value = "self.all(a, self.exists_one(b, a.name == b.name))",
+                message = "each site needs its own name")
+        List<SiteTypes.Site> sites,
+
         @JsonPropertyDescription("If true, the operator changes nothing in the cluster and only updates its status.")
         @Default("false")
         Boolean paused) {
@@ -146,6 +153,7 @@ public record StorageClusterSpec(
         imagePullSecrets = imagePullSecrets == null ? List.of() : List.copyOf(imagePullSecrets);
         config = config == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(config));
         maintenance = maintenance == null ? List.of() : List.copyOf(maintenance);
+        sites = sites == null ? List.of() : List.copyOf(sites);
     }
 
     /** The groups of one replication factor. */

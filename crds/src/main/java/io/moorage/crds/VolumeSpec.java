@@ -41,6 +41,10 @@ import java.util.List;
         value = "!has(self.objectLock) || !self.objectLock.enabled || self.versioning == 'Enabled'",
         message = "must be Enabled while objectLock is enabled",
         fieldPath = ".versioning")
+@ValidationRule(
+        value = "!has(self.role) || self.role != 'Standby' || has(self.replicateTo)",
+        message = "must name the other site while role is Standby",
+        fieldPath = ".replicateTo")
 public record VolumeSpec(
         @JsonPropertyDescription("StorageCluster that stores the volume. Cannot be changed.")
         @Required
@@ -142,6 +146,18 @@ public record VolumeSpec(
 
         @JsonPropertyDescription("What only the S3 API knows about the volume.")
         S3Settings s3,
+
+        @JsonPropertyDescription(
+                "Second site to which the volume sends its changes, asynchronously, while it is the primary. Removing the field leaves the target as it is; adding it again copies everything.")
+        SiteTypes.ReplicateTo replicateTo,
+
+        @JsonPropertyDescription(
+                "Primary: clients can write. Standby: the volume is read-only and follows the other site. Changing to Standby demotes the volume; changing to Primary also needs promotion. If omitted, Primary.")
+        SiteTypes.VolumeRole role,
+
+        @JsonPropertyDescription(
+                "Permits a standby to become the primary. Each value works once, and may stay in the resource.")
+        SiteTypes.Promotion promotion,
 
         @JsonPropertyDescription(
                 "Creates and deletes snapshots by a schedule. If omitted, there are no scheduled snapshots.")

@@ -46,6 +46,10 @@ public record VolumeStatus(
 
         @JsonPropertyDescription("URLs of the volume.") Endpoints endpoints,
 
+        @JsonPropertyDescription(
+                "Role and lag of a volume that has a second site. The condition Replicating reports problems.")
+        SiteTypes.ReplicationStatus replication,
+
         @JsonPropertyDescription("When the latest scheduled snapshot was due.")
         String lastSnapshotTime,
 

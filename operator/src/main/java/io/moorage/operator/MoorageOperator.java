@@ -23,6 +23,7 @@ import io.moorage.operator.common.ClusterClients;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Names;
 import io.moorage.operator.common.RetriedErrors;
+import io.moorage.operator.replication.VolumeSites;
 import io.moorage.operator.user.StorageUserReconciler;
 import io.moorage.operator.volume.DeletedVolumes;
 import io.moorage.operator.volume.GrpcVolumeOperations;
@@ -50,6 +51,7 @@ public final class MoorageOperator implements AutoCloseable {
     private final GroupTasks groupTasks = new GroupTasks();
     private final CopyTasks copies = new CopyTasks();
     private final VolumeCatalogs catalogs;
+    private final VolumeSites sites;
     private volatile boolean stopping;
 
     /**
@@ -105,7 +107,8 @@ public final class MoorageOperator implements AutoCloseable {
         RepositoryAccess repositories =
                 new RepositoryAccess(kubernetes, config.namespace().isEmpty());
         VolumeRestores restores = new VolumeRestores(kubernetes, clients, repositories, copies);
-        register(new VolumeReconciler(catalogs, restores, events, clock), config);
+        sites = new VolumeSites(cluster -> clients.get(cluster, kubernetes), repositories, events, registry);
+        register(new VolumeReconciler(catalogs, restores, sites, events, clock), config);
         register(new SnapshotReconciler(catalogs, events, clock), config);
         register(new StorageUserReconciler(events, clock), config);
         register(new BackupReconciler(kubernetes, clients, repositories, copies, events, clock), config);
@@ -147,6 +150,7 @@ public final class MoorageOperator implements AutoCloseable {
         groupTasks.close();
         copies.close();
         operator.stop();
+        sites.close();
         catalogs.close();
         clients.close();
         certificates.close();

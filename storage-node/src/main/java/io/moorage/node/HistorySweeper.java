@@ -72,7 +72,8 @@ final class HistorySweeper {
                 }
                 for (Pin pin : pins) {
                     hasHistory = true;
-                    if (pin.getKind() != PinKind.PIN_KIND_READER) {
+                    // Replication releases a pin every second, which must not start a pass each time.
+                    if (pin.getKind() != PinKind.PIN_KIND_READER && pin.getKind() != PinKind.PIN_KIND_REPLICATION) {
                         snapshots.add(pin.getVersion());
                     }
                 }

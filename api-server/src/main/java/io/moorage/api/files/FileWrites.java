@@ -1,5 +1,7 @@
 package io.moorage.api.files;
 
+import com.google.common.io.ByteStreams;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.javalin.http.Context;
 import io.moorage.api.history.SnapshotPath;
 import io.moorage.api.history.StateSelector;
@@ -11,12 +13,16 @@ import io.moorage.api.security.AuthorizedVolumes;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
+import io.moorage.client.replication.VolumeReplication;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.StandbyRequest;
 import io.moorage.protocol.v1.TreeChange;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -27,6 +33,8 @@ import java.util.Map;
 
 /** PUT, POST and DELETE of files and directories. A path that ends with "/" is a directory. */
 public final class FileWrites {
+    private static final int MAX_STANDBY_REQUEST_BYTES = 256 << 10;
+
     private static final String METADATA_PREFIX = "x-moorage-meta-";
     private static final int MAX_NAME_BYTES = 1024;
     private static final int DELETE_PAGE = 1000;
@@ -229,6 +237,26 @@ public final class FileWrites {
                 throw Problem.invalid(field + " '" + key + "' has '" + segments[i] + "' as segment " + (i + 1)
                         + "; write the path without it");
             }
+        }
+    }
+
+    /** Serves a request of the volume's other site, as standby.proto defines it. Needs an Admin grant for the whole volume. */
+    public void replicate(HttpExchange exchange) throws IOException {
+        VolumeReplication replication =
+                volumes.store(exchange, exchange.pathParam("volume")).replication();
+        InputStream body = exchange.bodyStream();
+        StandbyRequest.Builder request = StandbyRequest.newBuilder();
+        try {
+            request.mergeDelimitedFrom(ByteStreams.limit(body, MAX_STANDBY_REQUEST_BYTES));
+        } catch (InvalidProtocolBufferException e) {
+            throw Problem.invalid("the body must begin with a StandbyRequest: " + e.getMessage());
+        }
+        try {
+            byte[] response = replication.receive(request.build(), body).toByteArray();
+            exchange.context().contentType("application/x-protobuf").result(response);
+        } finally {
+            // The server closes a connection with unread data, and the sender would miss the answer.
+            ByteStreams.exhaust(ByteStreams.limit(body, 2L * StoreLimits.EXTENT_BYTES + MAX_STANDBY_REQUEST_BYTES));
         }
     }
 }

@@ -199,7 +199,9 @@ final class S3Routes {
         bucket("GET",      "notification",      "GetBucketNotification",          "s3:GetBucketNotification",             ADMIN,     BucketSettings.unset("NotificationConfiguration"));
         bucket("GET",      "accelerate",        "GetBucketAccelerate",            "s3:GetAccelerateConfiguration",        ADMIN,     BucketSettings.unset("AccelerateConfiguration"));
         bucket("GET",      "website",           "GetBucketWebsite",               "s3:GetBucketWebsite",                  ADMIN,     BucketSettings.missing(S3ErrorCode.NO_SUCH_WEBSITE_CONFIGURATION));
-        bucket("GET",      "replication",       "GetBucketReplication",           "s3:GetReplicationConfiguration",       ADMIN,     BucketSettings.missing(S3ErrorCode.REPLICATION_CONFIGURATION_NOT_FOUND));
+        bucket("GET",      "replication",       "GetBucketReplication",           "s3:GetReplicationConfiguration",       ADMIN,     settings::getReplication);
+        bucket("PUT",      "replication",       "PutBucketReplication",           "s3:PutReplicationConfiguration",       ADMIN,     settings::putReplication);
+        bucket("DELETE",   "replication",       "DeleteBucketReplication",        "s3:PutReplicationConfiguration",       ADMIN,     settings::deleteReplication);
 
         object("GET",      "",                  "GetObject",                      "s3:GetObject[Version]",                READ,      reads::get);
         object("HEAD",     "",                  "HeadObject",                     "s3:GetObject[Version]",                READ,      reads::head);
@@ -232,7 +234,6 @@ final class S3Routes {
         notImplemented(BUCKET, "notification", "PUT PutBucketNotification");
         notImplemented(BUCKET, "accelerate", "PUT PutBucketAccelerate");
         notImplemented(BUCKET, "website", "PUT PutBucketWebsite", "DELETE DeleteBucketWebsite");
-        notImplemented(BUCKET, "replication", "PUT PutBucketReplication", "DELETE DeleteBucketReplication");
         for (String feature : List.of("Analytics", "Inventory", "Metrics", "Intelligent-Tiering")) {
             String name = "Bucket" + feature.replace("-", "");
             notImplemented(

@@ -10,6 +10,7 @@ import io.moorage.client.VolumeHistory;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.placement.VolumeCheck;
+import io.moorage.client.replication.VolumeReplication;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ListResponse;
@@ -62,6 +63,11 @@ final class AuthorizedStore implements VolumeStore {
     @Override
     public VolumeHistory history() {
         throw new UnsupportedOperationException("use AuthorizedVolumes.history");
+    }
+
+    @Override
+    public VolumeReplication replication() {
+        return allowedBelow(Permission.MANAGE, "").replication();
     }
 
     @Override

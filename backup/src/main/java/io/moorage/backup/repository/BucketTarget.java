@@ -220,6 +220,10 @@ final class BucketTarget implements Target {
         return new IOException("cannot " + what + " in " + this + ": " + e.getMessage(), e);
     }
 
+    S3Client client() {
+        return client;
+    }
+
     @Override
     public void close() {
         client.close();

@@ -7,6 +7,7 @@ import java.security.GeneralSecurityException;
 import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.TrustManager;
+import software.amazon.awssdk.services.s3.S3Client;
 
 /**
  * Where a repository is, and how to get there.
@@ -80,6 +81,11 @@ public record TargetLocation(
                     "the CA certificates of the object store cannot be read: " + e.getMessage(), e);
         }
         throw new RepositoryException("'" + url + "' is not " + URL_FORMS);
+    }
+
+    /** Returns a client of the object store of an s3:// location. The caller closes it. */
+    public S3Client openS3() throws RepositoryException {
+        return ((BucketTarget) open()).client();
     }
 
     Optional<String> find(Credential credential) {

@@ -115,6 +115,8 @@ final class RestorePlan {
                 .ifPresent(count -> losses.add("the backup of volume " + name + " lacks " + count
                         + " files that were unreadable; an older one (--at) may have them"));
         volume.withObject("/metadata").put("name", name);
+        // A restored volume is a new one, and has no part in the replication of the original.
+        volume.withObject("/spec").remove(List.of("replicateTo", "role", "promotion"));
         ObjectNode source = inCluster(volume)
                 .withObject("/spec")
                 .putObject("restoreFrom")

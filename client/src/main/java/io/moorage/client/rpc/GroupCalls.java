@@ -86,7 +86,7 @@ public final class GroupCalls implements AutoCloseable {
     public Result submit(VolumeRef volume, Command.Builder command, CallOptions options) {
         return submit(
                 volume.group(),
-                command.setVolumeId(volume.id()).build(),
+                command.setVolumeId(volume.id()).setFence(options.fence()).build(),
                 options.withDefaultConsistency(volume.consistency()));
     }
 

@@ -43,15 +43,21 @@ public final class RepositoryAccess {
             throw new RepositoryException("spec.repository.url is " + spec.url()
                     + "; directories are only for clusters of `moorage up`: use an object store");
         }
-        Map<Credential, String> credentials = new EnumMap<>(Credential.class);
-        if (spec.credentialsSecretRef() != null) {
-            Secret store = secret(namespace, spec.credentialsSecretRef());
-            for (Credential credential : Credential.values()) {
-                find(store, credential.entry()).ifPresent(value -> credentials.put(credential, value));
-            }
-        }
         return new TargetLocation(
-                spec.url(), Optional.ofNullable(spec.endpoint()), Optional.ofNullable(spec.region()), credentials);
+                spec.url(),
+                Optional.ofNullable(spec.endpoint()),
+                Optional.ofNullable(spec.region()),
+                spec.credentialsSecretRef() == null ? Map.of() : credentials(namespace, spec.credentialsSecretRef()));
+    }
+
+    /** Reads the credentials of an object store or a site. @throws RepositoryException if the Secret does not exist */
+    public Map<Credential, String> credentials(String namespace, Reference reference) throws RepositoryException {
+        Map<Credential, String> credentials = new EnumMap<>(Credential.class);
+        Secret store = secret(namespace, reference);
+        for (Credential credential : Credential.values()) {
+            find(store, credential.entry()).ifPresent(value -> credentials.put(credential, value));
+        }
+        return credentials;
     }
 
     private Secret secret(String namespace, Reference reference) throws RepositoryException {

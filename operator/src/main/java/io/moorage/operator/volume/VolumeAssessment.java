@@ -83,7 +83,9 @@ record VolumeAssessment(
                 Optional.of(group),
                 Optional.of(volume),
                 notReady.isEmpty(),
-                notReady.orElse(new Explanation("Available", "it serves reads and writes")),
+                notReady.orElse(new Explanation(
+                        "Available",
+                        volume.getReplication().getFence() == 0 ? "it serves reads and writes" : "it serves reads")),
                 progressing,
                 degraded(resource, cluster, group, volume),
                 progressing.isPresent() || notReady.isPresent() ? NextRound.AFTER_BACK_OFF : NextRound.ROUTINE);

@@ -30,10 +30,12 @@ import io.moorage.operator.common.ReferenceWatch;
 import io.moorage.operator.common.RetryDelays;
 import io.moorage.operator.common.RetryDelays.NextRound;
 import io.moorage.operator.common.StatusConditions;
+import io.moorage.operator.replication.VolumeSites;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,6 +65,7 @@ public final class VolumeReconciler implements Reconciler<Volume> {
 
     private final VolumeCatalogs catalogs;
     private final VolumeRestores restores;
+    private final VolumeSites sites;
     private final EventRecorder events;
     private final InstantSource clock;
     private final VolumeLifecycle lifecycle;
@@ -72,9 +75,14 @@ public final class VolumeReconciler implements Reconciler<Volume> {
 
     /** @param catalogs shared by all reconcilers that query storage nodes */
     public VolumeReconciler(
-            VolumeCatalogs catalogs, VolumeRestores restores, EventRecorder events, InstantSource clock) {
+            VolumeCatalogs catalogs,
+            VolumeRestores restores,
+            VolumeSites sites,
+            EventRecorder events,
+            InstantSource clock) {
         this.catalogs = catalogs;
         this.restores = restores;
+        this.sites = sites;
         this.events = events;
         this.clock = clock;
         this.lifecycle = new VolumeLifecycle(catalogs, restores, events);
@@ -127,11 +135,13 @@ public final class VolumeReconciler implements Reconciler<Volume> {
             retryDelays.forget(volume);
             statusWrittenByUid.remove(volume.getMetadata().getUid());
             restores.cancel(volume);
+            sites.forget(volume);
             cluster.ifPresent(present -> lifecycle.recordLastPolicy(volume, present));
             return UpdateControl.noUpdate();
         }
         CustomResources.removeFormerFinalizers(volume, context);
         if (volume.isMarkedForDeletion() || CustomResources.isPaused(volume)) {
+            sites.pause(volume);
             return UpdateControl.noUpdate();
         }
         Instant now = clock.instant();
@@ -162,6 +172,14 @@ public final class VolumeReconciler implements Reconciler<Volume> {
             status = result.status();
             Duration routine = next;
             next = result.nextDue().filter(due -> due.compareTo(routine) < 0).orElse(routine);
+        }
+        if (assessment.volume().isPresent()) {
+            status = sites.step(
+                    volume, cluster.orElseThrow(), assessment.volume().get(), status);
+            next = Collections.min(
+                    List.of(next, VolumeSites.refreshInterval(status).orElse(next)));
+        } else {
+            status = sites.suspend(volume, status, assessment.readiness());
         }
         recordChanges(volume, status);
         return write(volume, status, now).rescheduleAfter(next);

@@ -1,6 +1,7 @@
 package io.moorage.operator.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
@@ -88,6 +89,7 @@ class BackupReconcilerTest {
                 new VolumeReconciler(
                         catalogs,
                         new VolumeRestores(kubernetes.client(), clients, repositories, copies),
+                        kubernetes.sites(nodes.client()),
                         events,
                         clock),
                 new BackupReconciler(kubernetes.client(), clients, repositories, copies, events, clock),
@@ -191,6 +193,42 @@ class BackupReconcilerTest {
         assertThat(part.list("", "", "", 10, CallOptions.DEFAULT).getEntriesCount())
                 .isEqualTo(1);
         assertThat(kubernetes.events("part")).contains("Restored");
+    }
+
+    @Test
+    void secondSiteShowsLagAndFollowsTheDeclaredRole() throws Exception {
+        VolumeStore photos = volume("photos", null);
+        TestFiles.put(photos, "a", new byte[10], CallOptions.DEFAULT);
+        patchPhotos("{'role':'Standby','replicateTo':{'site':'west'}}", "False FirstCopy");
+        assertThatThrownBy(() -> TestFiles.put(photos, "b", new byte[1], CallOptions.DEFAULT))
+                .hasMessageContaining("read-only");
+
+        patchPhotos("{'role':'Primary'}", "False SiteNotFound");
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(kubernetes.metrics().scrape())
+                        .containsPattern("moorage_replication_lag_bytes\\{.*} 10.0"));
+        assertThat(DocumentedMetrics.exported(kubernetes.metrics().scrape()))
+                .containsAll(DocumentedMetrics.of("operator").stream()
+                        .filter(name -> name.startsWith("moorage_replication_"))
+                        .toList());
+    }
+
+    private void patchPhotos(String spec, String replicating) {
+        kubernetes
+                .client()
+                .resources(Volume.class)
+                .inNamespace(kubernetes.namespace())
+                .withName("photos")
+                .patch(PatchContext.of(PatchType.JSON_MERGE), ("{'spec':" + spec + "}").replace("'", "\""));
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .untilAsserted(() -> assertThat(TestKubernetes.show(
+                                kubernetes
+                                        .get(Volume.class, "photos")
+                                        .getStatus()
+                                        .conditions(),
+                                "Replicating"))
+                        .isEqualTo(replicating));
     }
 
     @Test

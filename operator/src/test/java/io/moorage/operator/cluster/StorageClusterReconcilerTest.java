@@ -116,7 +116,9 @@ class StorageClusterReconcilerTest {
                 tasks,
                 new DeletedVolumes(catalogs, kubernetes.client(), events, clock),
                 clock));
-        kubernetes.run(reconciler, new VolumeReconciler(catalogs, kubernetes.noRestores(), events, clock));
+        kubernetes.run(
+                reconciler,
+                new VolumeReconciler(catalogs, kubernetes.noRestores(), kubernetes.sites(null), events, clock));
     }
 
     private static OperatorEnvironment environment(String image) {
@@ -233,7 +235,8 @@ class StorageClusterReconcilerTest {
             assertThat(DocumentedMetrics.exported(kubernetes.metrics().scrape()))
                     .filteredOn(name -> name.startsWith("moorage_"))
                     .containsExactlyElementsOf(DocumentedMetrics.of("operator").stream()
-                            .filter(name -> name.startsWith("moorage_") && !name.startsWith("moorage_backup_"))
+                            .filter(name ->
+                                    name.startsWith("moorage_") && !name.matches("moorage_(backup|replication)_.*"))
                             .toList());
             assertThat(kubernetes.metrics().scrape())
                     .containsPattern(

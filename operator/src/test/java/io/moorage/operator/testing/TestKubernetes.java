@@ -13,6 +13,7 @@ import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.monitoring.micrometer.MicrometerMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.moorage.client.MoorageClient;
 import io.moorage.crds.GroupStatusBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
@@ -22,10 +23,13 @@ import io.moorage.operator.backup.CopyTasks;
 import io.moorage.operator.backup.RepositoryAccess;
 import io.moorage.operator.backup.VolumeRestores;
 import io.moorage.operator.common.ClusterClients;
+import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.RetriedErrors;
+import io.moorage.operator.replication.VolumeSites;
 import io.moorage.testkit.MockKubernetes;
 import java.io.File;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -108,6 +112,15 @@ public final class TestKubernetes implements AutoCloseable {
     public VolumeRestores noRestores() {
         return new VolumeRestores(
                 client, new ClusterClients(cluster -> null), new RepositoryAccess(client, false), new CopyTasks());
+    }
+
+    /** @param nodes null if no Volume of the test is replicated */
+    public VolumeSites sites(MoorageClient nodes) {
+        return new VolumeSites(
+                cluster -> nodes,
+                new RepositoryAccess(client, false),
+                new EventRecorder(client, InstantSource.system()),
+                metrics());
     }
 
     /** Requests that wrote something; only the mock server counts. */

@@ -153,7 +153,8 @@ class DeletedVolumesTest {
         long id = nodes.named(group, "v").orElseThrow().getId();
         compare();
         now = begin.plus(Duration.ofHours(23));
-        kubernetes.run(new VolumeReconciler(catalogs, kubernetes.noRestores(), events, () -> now));
+        kubernetes.run(
+                new VolumeReconciler(catalogs, kubernetes.noRestores(), kubernetes.sites(null), events, () -> now));
         create("v", DeletionPolicy.DELETE);
         await().atMost(PATIENCE).until(() -> {
             Volume volume = kubernetes.get(Volume.class, "v");

@@ -59,7 +59,9 @@ class ManyVolumesBench {
             kubernetes.cluster("c", 3, TestKubernetes.group(group, 3));
             long begin = System.nanoTime();
             kubernetes.run(
-                    timed, new VolumeReconciler(catalogs, kubernetes.noRestores(), events, InstantSource.system()));
+                    timed,
+                    new VolumeReconciler(
+                            catalogs, kubernetes.noRestores(), kubernetes.sites(null), events, InstantSource.system()));
             IntStream.range(0, VOLUMES).parallel().forEach(i -> kubernetes.create(volume("v" + i)));
             await().atMost(PATIENCE).pollInterval(Duration.ofSeconds(2)).until(() -> ready(kubernetes) == VOLUMES);
             System.out.printf("%d volumes are ready after %.1f s%n", VOLUMES, (System.nanoTime() - begin) / 1e9);

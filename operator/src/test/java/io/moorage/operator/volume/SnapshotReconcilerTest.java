@@ -53,7 +53,8 @@ class SnapshotReconcilerTest {
     private void runOperator() {
         EventRecorder events = new EventRecorder(kubernetes.client(), InstantSource.system());
         kubernetes.run(
-                new VolumeReconciler(catalogs, kubernetes.noRestores(), events, InstantSource.system()),
+                new VolumeReconciler(
+                        catalogs, kubernetes.noRestores(), kubernetes.sites(null), events, InstantSource.system()),
                 new SnapshotReconciler(catalogs, events, clock));
     }
 

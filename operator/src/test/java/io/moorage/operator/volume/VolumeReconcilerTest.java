@@ -58,7 +58,11 @@ class VolumeReconcilerTest {
 
     private void runOperator() {
         kubernetes.run(new VolumeReconciler(
-                catalogs, kubernetes.noRestores(), new EventRecorder(kubernetes.client(), clock), clock));
+                catalogs,
+                kubernetes.noRestores(),
+                kubernetes.sites(null),
+                new EventRecorder(kubernetes.client(), clock),
+                clock));
     }
 
     @AfterEach

@@ -72,7 +72,8 @@ class VolumesOnStorageNodesTest {
         clusters.get(kubernetes.cluster("c", 3, groups), nodes.serviceAddresses());
         EventRecorder events = new EventRecorder(kubernetes.client(), InstantSource.system());
         kubernetes.run(
-                new VolumeReconciler(catalogs, kubernetes.noRestores(), events, InstantSource.system()),
+                new VolumeReconciler(
+                        catalogs, kubernetes.noRestores(), kubernetes.sites(null), events, InstantSource.system()),
                 new SnapshotReconciler(catalogs, events, InstantSource.system()));
     }
 

@@ -126,6 +126,9 @@ final class ApplyContext {
             case CREATE_PIN -> result.setPin(pins.create(volume(command), command.getCreatePin()));
             case RENEW_PIN -> result.setPin(pins.renew(volume(command), command.getRenewPin()));
             case RELEASE_PIN -> result.setPin(pins.release(volume(command), command.getReleasePin()));
+            case SET_REPLICATION ->
+                result.setVolume(ReplicationOperations.set(
+                        this, pins, volume(command), command.getSetReplication().getState()));
             case SWEEP_HISTORY -> result.setSweep(pins.sweep(command.getSweepHistory()));
             case TRANSACT -> result.setTransact(transactions.transact(volume(command), command.getTransact()));
             case GRANT_LEASE -> result.setLease(leases.grant(this, volume(command), command.getGrantLease()));
@@ -236,7 +239,9 @@ final class ApplyContext {
     }
 
     private VolumeState volume(Command command) {
-        return volumes.require(command.getVolumeId());
+        VolumeState volume = volumes.require(command.getVolumeId());
+        ReplicationOperations.checkFence(volume, command);
+        return volume;
     }
 
     /** Returns the current entry under a key, or null if there is none. */

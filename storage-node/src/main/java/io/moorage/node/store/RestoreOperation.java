@@ -11,6 +11,7 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.RestoreResult;
 import io.moorage.protocol.v1.RestoreState;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Makes a file, a directory or a volume equal to an earlier state. It writes and deletes the keys that differ as a client would, so
@@ -18,7 +19,8 @@ import java.util.List;
  * their originals.
  *
  * <p>Keys with a lease are skipped. They are locks and registrations of running programs: deleting one would admit a second holder,
- * and bringing one back without its lease would block all others for ever.
+ * and bringing one back without its lease would block all others for ever. A read-only volume has no holders, and must become equal to
+ * the other site, which gets no keys with a lease. So they are deleted there.
  */
 final class RestoreOperation {
     /** Bounds the memory of one command. */
@@ -40,7 +42,7 @@ final class RestoreOperation {
     RestoreResult restore(VolumeState volume, RestoreState restore) {
         StateComparison.Page page = compare(volume, restore);
         List<DifferingKey> keys = page.keys().stream()
-                .filter(each -> !hasLease(each.from()) && !hasLease(each.to()))
+                .flatMap(each -> withoutLeases(volume, each).stream())
                 .toList();
         RestoreResult.Builder result = check(volume, keys).setNextStartAfter(page.next());
         if (!keys.isEmpty() && !restore.getUndoSnapshot().isEmpty()) {
@@ -107,6 +109,15 @@ final class RestoreOperation {
                 .build();
         entries.references().addAll(volume, restored);
         entries.replace(volume, each.key(), each.from(), restored, Cause.copiedFrom(each.key()));
+    }
+
+    private static Optional<DifferingKey> withoutLeases(VolumeState volume, DifferingKey each) {
+        if (volume.replication.getFence() == 0) {
+            return hasLease(each.from()) || hasLease(each.to()) ? Optional.empty() : Optional.of(each);
+        }
+        return hasLease(each.to())
+                ? Optional.ofNullable(each.from()).map(present -> new DifferingKey(each.key(), present, null))
+                : Optional.of(each);
     }
 
     private static boolean hasLease(Entry entry) {

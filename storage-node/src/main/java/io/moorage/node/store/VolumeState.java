@@ -10,6 +10,7 @@ import io.moorage.protocol.v1.HistoryHorizon;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.PinKind;
+import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.RetentionMode;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
@@ -66,6 +67,9 @@ final class VolumeState {
     /** The oldest state of the {@link HistoryWindow}; null if the volume has none. */
     HistoryHorizon horizon;
 
+    /** Has revision 0 if the volume was never replicated. */
+    ReplicationState replication;
+
     final Placements placements = new Placements();
     final DirectoryVersioning directories = new DirectoryVersioning();
     final ChangeFeedWriter.State feed;
@@ -92,6 +96,7 @@ final class VolumeState {
         complianceUntilMs = volume.getComplianceUntilMs();
         legalHolds = volume.getLegalHolds();
         horizon = volume.hasHistoryHorizon() ? volume.getHistoryHorizon() : null;
+        replication = volume.getReplication();
         ownerId = volume.getOwnerId();
         lentExtents = volume.getLentExtents();
         borrowedExtents = volume.getBorrowedExtents();
@@ -126,6 +131,9 @@ final class VolumeState {
         Volume.Builder volume = Volume.newBuilder();
         if (horizon != null) {
             volume.setHistoryHorizon(horizon);
+        }
+        if (replication.getRevision() != 0) {
+            volume.setReplication(replication);
         }
         return volume.setId(id)
                 .setSpec(spec)

@@ -2,6 +2,7 @@ package io.moorage.api.s3.bucket;
 
 import io.moorage.api.cluster.VolumeSettings;
 import io.moorage.api.cluster.VolumeSettings.Effect;
+import io.moorage.api.http.Problem;
 import io.moorage.api.s3.auth.BucketPolicy;
 import io.moorage.api.s3.bucket.Bucket.Handler;
 import io.moorage.api.s3.encryption.ObjectEncryption;
@@ -11,6 +12,7 @@ import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.lifecycle.LifecycleConfiguration;
 import io.moorage.api.s3.lifecycle.LifecycleDocument;
+import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.crds.BucketTypes.DefaultEncryption;
 import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.crds.BucketTypes.ObjectLocking;
@@ -18,6 +20,7 @@ import io.moorage.crds.BucketTypes.ObjectOwnership;
 import io.moorage.crds.BucketTypes.PublicAccessBlock;
 import io.moorage.crds.BucketTypes.Versioning;
 import io.moorage.crds.S3SettingsBuilder;
+import io.moorage.crds.SiteTypes.ReplicateTo;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpecBuilder;
 import java.io.ByteArrayInputStream;
@@ -231,6 +234,41 @@ public final class BucketSettings {
                 bucket,
                 changeS3(s3 -> s3.encryption(new DefaultEncryption(EncryptionAlgorithm.AES256, bucketKeyEnabled))));
         exchange.respond(200);
+    }
+
+    public void getReplication(S3Exchange exchange, Bucket bucket) {
+        ReplicateTo target = bucket.spec().replicateTo();
+        if (target == null) {
+            throw new S3Exception(S3ErrorCode.REPLICATION_CONFIGURATION_NOT_FOUND).with("BucketName", bucket.name());
+        }
+        exchange.respond(200, ReplicationDocument.of(target, bucket.name()));
+    }
+
+    public void putReplication(S3Exchange exchange, Bucket bucket) throws IOException {
+        checkMayUseSites(exchange);
+        ReplicateTo target = ReplicationDocument.read(body(exchange));
+        change(
+                bucket,
+                spec -> spec.replicateTo(new ReplicateTo(
+                        target.site(),
+                        target.volume(),
+                        spec.replicateTo() != null && spec.replicateTo().allowMassDeletion())));
+        exchange.respond(200);
+    }
+
+    public void deleteReplication(S3Exchange exchange, Bucket bucket) {
+        checkMayUseSites(exchange);
+        change(bucket, spec -> spec.replicateTo(null));
+        exchange.respond(204);
+    }
+
+    /** Replication writes with the credentials of a site, which reach beyond this bucket. AWS demands iam:PassRole for that. */
+    private static void checkMayUseSites(S3Exchange exchange) {
+        try {
+            exchange.http().authorizer().check(ClusterRole.ADMIN);
+        } catch (Problem e) {
+            throw new S3Exception(S3ErrorCode.ACCESS_DENIED, e.getMessage());
+        }
     }
 
     public void getAcl(S3Exchange exchange, Bucket bucket) {

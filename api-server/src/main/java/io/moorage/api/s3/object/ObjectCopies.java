@@ -18,6 +18,7 @@ import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
+import io.moorage.client.RangeInputStream;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.CopyOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;

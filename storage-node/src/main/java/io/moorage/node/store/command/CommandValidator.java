@@ -17,6 +17,7 @@ import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReleaseExtents;
+import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.RestoreState;
 import io.moorage.protocol.v1.RetentionMode;
 import io.moorage.protocol.v1.SetAttributes;
@@ -128,6 +129,7 @@ public final class CommandValidator {
                         .getExtentsList()
                         .forEach(moved -> checkGroupId(moved.getTo().getGroupId()));
             }
+            case SET_REPLICATION -> checkReplication(command.getSetReplication().getState());
             case JOIN_EXTENTS -> checkJoin(command.getJoinExtents(), hidden);
             case DELETE_VOLUME, BARRIER, VERIFY_STATE, SET_CLOSED, RAISE_FORMAT, KEEP_LEASE_ALIVE, REVOKE_LEASE -> {}
             case OPERATION_NOT_SET ->
@@ -138,6 +140,9 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
+        if (command.hasSetReplication() || command.getFence() != 0) {
+            return 6;
+        }
         if (command.hasCopyAsOf()
                 || command.hasRestoreState()
                 || command.getCreatePin().getAsOfVersion() != 0) {
@@ -396,6 +401,12 @@ public final class CommandValidator {
         if (name.isEmpty() || name.length() > StoreLimits.MAX_PIN_NAME) {
             throw Refusal.invalid(
                     "a pin's name has 1 to " + StoreLimits.MAX_PIN_NAME + " characters, not " + name.length());
+        }
+    }
+
+    private static void checkReplication(ReplicationState state) {
+        if (state.getSerializedSize() > StoreLimits.MAX_METADATA_BYTES) {
+            throw tooLarge("the replication state", state.getSerializedSize(), "bytes", StoreLimits.MAX_METADATA_BYTES);
         }
     }
 

@@ -12,6 +12,7 @@ import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.Rename;
 import io.moorage.protocol.v1.RestoreState;
+import io.moorage.protocol.v1.SetReplication;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -57,6 +58,14 @@ class RequiredFormatTest {
                         Command.newBuilder().setCreatePin(CreatePin.newBuilder().setAsOfVersion(1)),
                         Command.newBuilder().setRestoreState(RestoreState.getDefaultInstance())))
                 .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 5);
+    }
+
+    @Test
+    void replicationNeedsFormat6() {
+        assertThat(Stream.of(
+                        Command.newBuilder().setSetReplication(SetReplication.getDefaultInstance()),
+                        Command.newBuilder().setFence(1).setPut(Put.newBuilder().setKey("a"))))
+                .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 6);
     }
 
     @Test

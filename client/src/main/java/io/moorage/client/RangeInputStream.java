@@ -1,15 +1,14 @@
-package io.moorage.api.s3.object;
+package io.moorage.client;
 
-import io.moorage.api.s3.body.BulkInputStream;
-import io.moorage.client.EntryReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 
 /**
  * Turns an {@link EntryReader}, which pushes bytes, into a stream. Buffers 4 MiB. Not thread-safe. Does not close the
  * reader.
  */
-public final class RangeInputStream extends BulkInputStream {
+public final class RangeInputStream extends InputStream {
     private static final int WINDOW_BYTES = 4 << 20;
 
     private final EntryReader reader;
@@ -22,6 +21,11 @@ public final class RangeInputStream extends BulkInputStream {
         this.reader = reader;
         this.next = offset;
         this.end = offset + length;
+    }
+
+    @Override
+    public int read() throws IOException {
+        return position < window.length || fill() ? window[position++] & 0xff : -1;
     }
 
     @Override

@@ -1,0 +1,194 @@
+package io.moorage.backup.replication;
+
+import io.moorage.backup.replication.ChangedKeys.ChangedKey;
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageClient;
+import io.moorage.client.VolumeRef;
+import io.moorage.client.VolumeStore;
+import io.moorage.client.replication.RoleChanges;
+import io.moorage.client.replication.VolumeReplication;
+import io.moorage.protocol.v1.BeginRound;
+import io.moorage.protocol.v1.ReplicationRound;
+import io.moorage.protocol.v1.ReplicationState;
+import io.moorage.protocol.v1.SiteCheckpoint;
+import io.moorage.protocol.v1.SiteRole;
+import io.moorage.protocol.v1.Volume;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.LongSummaryStatistics;
+import java.util.Optional;
+
+/**
+ * Sends a volume to the other site in rounds, as ZFS and Ceph RBD mirror snapshots.
+ *
+ * <ol>
+ *   <li>The sites exchange their states. A sender that learns of a later epoch becomes read-only.
+ *   <li>The sender pins its present state as the pending checkpoint.
+ *   <li>It sends the keys that differ from the base, which is the latest checkpoint that both sites have.
+ *   <li>The target commits, and the pending checkpoint becomes the base at both sites.
+ * </ol>
+ *
+ * <p>So the target moves through states of the primary in their order, and a key that changes many times in a round is sent once. The
+ * checkpoints are in the volume and the position within a round is in the target: this class keeps nothing. Thread-safe.
+ */
+public final class ReplicationSender {
+    /** An idle volume gets a checkpoint this often, so that the standby can tell silence from a broken link. */
+    private static final Duration HEARTBEAT = Duration.ofMinutes(1);
+    /** A volume that has shrunk by more than this factor since the target's checkpoint counts as emptied. */
+    private static final int MASS_DELETION_FACTOR = 10;
+
+    /** What a call of {@link #send} has reached. */
+    public enum SendResult {
+        /** The target has a new checkpoint, or there was nothing to send. */
+        DONE,
+        /** The round has used its time slice; the next call continues it. */
+        MORE,
+        /** The target is rolling back. */
+        TARGET_RESYNCING,
+        /** Nothing was sent, because it would delete more than 90% of the target's entries. */
+        SOURCE_EMPTIED
+    }
+
+    /**
+     * What the target's latest checkpoint lacks.
+     *
+     * @param bytes sum of the whole sizes of these entries
+     */
+    public record Backlog(long entries, long bytes) {}
+
+    private final VolumeStore store;
+    private final VolumeReplication replication;
+    private final ChangedKeys changes;
+
+    public ReplicationSender(MoorageClient client, VolumeRef volume) {
+        this.store = client.store(volume);
+        this.replication = store.replication();
+        this.changes = new ChangedKeys(store, client.kv(volume));
+    }
+
+    /**
+     * Measures the backlog without asking the target.
+     *
+     * @param volume as just read by this client
+     * @throws MoorageException COMPACTED if a round has ended meanwhile
+     */
+    public Backlog backlog(Volume volume) {
+        if (!volume.getReplication().hasBase()) {
+            return new Backlog(volume.getUsage().getEntries(), volume.getUsage().getLogicalBytes());
+        }
+        LongSummaryStatistics sizes = new LongSummaryStatistics();
+        changedSince(volume.getReplication().getBase()).forEachRemaining(key -> sizes.accept(key.size()));
+        return new Backlog(sizes.getCount(), sizes.getSum());
+    }
+
+    private Iterator<ChangedKey> changedSince(SiteCheckpoint base) {
+        return changes.between(base.getVersion(), ChangedKeys.PRESENT, "");
+    }
+
+    /** Runs or continues one round. Does nothing unless the volume is a primary or is being demoted. */
+    public SendResult send(ReplicationTarget target, boolean allowsMassDeletion)
+            throws IOException, InterruptedException {
+        ReplicationState before = replication.read().getReplication();
+        if (!RoleChanges.isSender(before)) {
+            return SendResult.DONE;
+        }
+        ReplicationState peer = target.greet(withoutFence(before));
+        // Read after the target's state: otherwise a stalled sender could miss their common checkpoint, and begin a
+        // full copy.
+        ReplicationState own = replication.update(state -> acknowledge(RoleChanges.observe(state, peer), peer));
+        if (!RoleChanges.isSender(own)) {
+            return SendResult.DONE;
+        }
+        if (peer.getRole() == SiteRole.SITE_ROLE_RESYNCING) {
+            return SendResult.TARGET_RESYNCING;
+        }
+        if (isIdle(own, peer)) {
+            return SendResult.DONE;
+        }
+        boolean isResumed = own.hasPending()
+                && own.getPending().getId()
+                        == peer.getIncoming().getCheckpoint().getId();
+        if (!isResumed) {
+            own = replication.set(own.toBuilder()
+                    .setPending(SiteCheckpoint.newBuilder().setId(RoleChanges.newId()))
+                    .build());
+            if (!allowsMassDeletion && isEmptied(own, peer)) {
+                return SendResult.SOURCE_EMPTIED;
+            }
+        }
+        return runRound(target, own, peer, !isResumed && own.getRole() == SiteRole.SITE_ROLE_DEMOTING);
+    }
+
+    /** Catches up with a commit whose answer was lost. */
+    private static ReplicationState acknowledge(ReplicationState own, ReplicationState peer) {
+        return RoleChanges.findCheckpoint(peer, own.getPending().getId())
+                .map(committed -> committed(own, committed))
+                .orElse(own);
+    }
+
+    private static ReplicationState committed(ReplicationState own, SiteCheckpoint atTarget) {
+        return own.toBuilder()
+                .setBase(own.getPending().toBuilder().setSkippedEntries(atTarget.getSkippedEntries()))
+                .clearPending()
+                .build();
+    }
+
+    private boolean isIdle(ReplicationState own, ReplicationState peer) {
+        return own.getRole() == SiteRole.SITE_ROLE_PRIMARY
+                && own.hasBase()
+                && !own.hasPending()
+                && peer.getRole() == SiteRole.SITE_ROLE_STANDBY
+                && !peer.getHasOwnWrites()
+                && peer.getBase().getId() == own.getBase().getId()
+                && System.currentTimeMillis() - own.getBase().getTimeMs() < HEARTBEAT.toMillis()
+                && !changedSince(own.getBase()).hasNext();
+    }
+
+    private static boolean isEmptied(ReplicationState own, ReplicationState peer) {
+        return own.getLineage() == peer.getLineage()
+                && own.getPending().getEntries() * MASS_DELETION_FACTOR
+                        < peer.getBase().getEntries();
+    }
+
+    /** @param isLast whether the pending checkpoint was pinned while the volume was read-only */
+    private SendResult runRound(ReplicationTarget target, ReplicationState own, ReplicationState peer, boolean isLast)
+            throws IOException, InterruptedException {
+        SiteCheckpoint common =
+                RoleChanges.findCheckpoint(peer, own.getBase().getId()).orElse(SiteCheckpoint.getDefaultInstance());
+        BeginRound begin = BeginRound.newBuilder()
+                .setSender(withoutFence(own))
+                .setExpectedRevision(peer.getRevision())
+                .setRound(ReplicationRound.newBuilder()
+                        .setBaseId(common.getId())
+                        .setCheckpoint(own.getPending().toBuilder().setSkippedEntries(common.getSkippedEntries())))
+                .build();
+        CallOptions pending = ChangedKeys.READ.withAsOfVersion(own.getPending().getVersion());
+        ReplicationState session = target.begin(
+                begin,
+                key -> store.stat(key, pending)
+                        .filter(RoundTransfer::isReplicated)
+                        .filter(target::canStore)
+                        .isPresent());
+        // During a full copy, the former base says nothing about what this target has.
+        ReplicationState sending = session.getIncoming().getBaseId() == 0 && own.hasBase()
+                ? replication.set(own.toBuilder().clearBase().build())
+                : own;
+        if (session.getRole() == SiteRole.SITE_ROLE_RESYNCING) {
+            return SendResult.TARGET_RESYNCING;
+        }
+        Optional<SiteCheckpoint> atTarget = new RoundTransfer(store, sending, target, session).run(changes);
+        if (atTarget.isEmpty()) {
+            return SendResult.MORE;
+        }
+        ReplicationState next = committed(sending, atTarget.get());
+        // The compare-and-set fails if the role has changed since the checkpoint was pinned.
+        replication.set(
+                isLast && session.getCopyId() != 0 ? RoleChanges.completeDemotion(next, session.getCopyId()) : next);
+        return SendResult.DONE;
+    }
+
+    private static ReplicationState withoutFence(ReplicationState state) {
+        return state.toBuilder().clearFence().build();
+    }
+}

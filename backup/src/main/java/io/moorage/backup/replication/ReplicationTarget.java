@@ -1,0 +1,50 @@
+package io.moorage.backup.replication;
+
+import io.moorage.client.EntryReader;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.BeginRound;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ReplicationRound;
+import io.moorage.protocol.v1.ReplicationState;
+import java.io.IOException;
+import java.util.function.Predicate;
+
+/** The copy of a volume at the other site. {@link #put} and {@link #delete} are called by several threads. */
+public interface ReplicationTarget extends AutoCloseable {
+    /** The first bytes of a file, which the target has under a key of the base checkpoint. */
+    record SharedPrefix(String baseKey, long length) {
+        static final SharedPrefix NONE = new SharedPrefix("", 0);
+    }
+
+    /** Tells the target the sender's state, and returns the target's. Its copy id is 0 if it cannot be promoted. */
+    ReplicationState greet(ReplicationState sender) throws IOException;
+
+    /**
+     * Begins or resumes a round.
+     *
+     * @param isWanted whether the round's checkpoint has an entry for a key. Before a full copy, the target deletes at least all others
+     * @return the target's state, which the other methods take as {@code session}. Its incoming round says where to continue
+     */
+    ReplicationState begin(BeginRound begin, Predicate<String> isWanted) throws IOException;
+
+    /** Whether the target can store an entry. Depends on the entry alone. */
+    boolean canStore(Entry entry);
+
+    void put(ReplicationState session, EntryReader reader, SharedPrefix shared) throws IOException;
+
+    void delete(ReplicationState session, String key) throws IOException;
+
+    /** Records how far the round is. */
+    void advance(ReplicationState session, ReplicationRound round) throws IOException;
+
+    /** Records that the target equals the round's checkpoint. */
+    void commit(ReplicationState session, ReplicationRound round) throws IOException;
+
+    @Override
+    void close();
+
+    /** Returns the length of the parts in which a file is sent: 8 MiB, or more if there would be too many. */
+    static long partBytes(long fileBytes) {
+        return (1 + fileBytes / ((StoreLimits.MAX_PARTS - 1L) << 23)) << 23;
+    }
+}

@@ -1,0 +1,37 @@
+# The site "east" of a volume that is replicated to "west". For "west", exchange the two names and set role: Standby.
+# docs/how-to/replicate-to-a-second-site.md explains how the sites exchange their access keys.
+apiVersion: moorage.io/v1beta1
+kind: StorageCluster
+metadata:
+  name: east
+spec:
+  sites:
+    - name: west
+      endpoint: https://storage.west.example.com
+      credentialsSecretRef:
+        name: site-west
+---
+# The other site signs in as this user.
+apiVersion: moorage.io/v1beta1
+kind: StorageUser
+metadata:
+  name: replication
+spec:
+  clusterRef:
+    name: east
+  grants:
+    - volume: orders
+      access: Admin
+---
+apiVersion: moorage.io/v1beta1
+kind: Volume
+metadata:
+  name: orders
+spec:
+  clusterRef:
+    name: east
+  role: Primary
+  replicateTo:
+    site: west
+  # Mistakes are replicated too. With a history window, either site can undo them.
+  historyWindow: 24h

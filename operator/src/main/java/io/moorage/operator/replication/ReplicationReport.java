@@ -1,0 +1,151 @@
+package io.moorage.operator.replication;
+
+import com.google.common.base.Strings;
+import io.fabric8.kubernetes.api.model.Condition;
+import io.moorage.client.replication.RoleChanges;
+import io.moorage.crds.ReplicationStatusBuilder;
+import io.moorage.crds.SiteTypes.ReplicationStatus;
+import io.moorage.crds.SiteTypes.Site;
+import io.moorage.crds.SiteTypes.SiteType;
+import io.moorage.crds.SiteTypes.VolumeRole;
+import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeStatus;
+import io.moorage.crds.VolumeStatusBuilder;
+import io.moorage.operator.common.Explanation;
+import io.moorage.operator.common.StatusConditions;
+import io.moorage.protocol.v1.ReplicationState;
+import io.moorage.protocol.v1.SiteRole;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+
+/** Adds {@code status.replication} and the condition Replicating to the status of a Volume. */
+record ReplicationReport(Volume resource, VolumeStatus status) {
+    static final String CONDITION = "Replicating";
+
+    private static final Explanation SENDING = new Explanation("Sending", "the other site follows this volume");
+    private static final Explanation FOLLOWING = new Explanation(
+            "Following", "the volume is a read-only copy; status.replication.checkpointTime says how recent");
+    /** Reasons that are steps of a first copy or of a switch. */
+    private static final Set<String> TRANSIENT = Set.of("FirstCopy", "Demoting", "Demoted", "Resyncing", "Promoting");
+
+    static boolean isProblem(Condition condition) {
+        return condition.getStatus().equals("False") && !TRANSIENT.contains(condition.getReason());
+    }
+
+    VolumeStatus of(ReplicationState state, ReplicationTask task) {
+        ReplicationStatusBuilder replication = ReplicationStatusBuilder.builder()
+                .role(RoleChanges.title(state.getRole()))
+                .epoch(state.getEpoch())
+                .demotionToken(Strings.emptyToNull(state.getDemotionToken()))
+                .divergedSnapshot(Strings.emptyToNull(state.getDivergedSnapshot()));
+        if (state.hasBase()) {
+            replication.checkpointTime(
+                    Instant.ofEpochMilli(state.getBase().getTimeMs()).toString());
+        }
+        task.lag()
+                .filter(lag -> state.getHasOwnWrites())
+                .ifPresent(lag -> replication
+                        .lagEntries(lag.backlog().entries())
+                        .lagBytes(lag.backlog().bytes())
+                        .lagSeconds(
+                                lag.backlog().entries() == 0
+                                        ? 0
+                                        : Math.max(0, System.currentTimeMillis() - lag.sinceMs()) / 1000 + 1));
+        return with(replication.build(), task.localProblem().orElseGet(() -> explain(state, task)));
+    }
+
+    /** Keeps role and checkpoint as they were last seen, and leaves out the lag, which is unknown. */
+    VolumeStatus failed(Explanation why) {
+        return with(
+                status.replication() == null
+                        ? null
+                        : ReplicationStatusBuilder.builder(status.replication())
+                                .lagSeconds(null)
+                                .lagBytes(null)
+                                .lagEntries(null)
+                                .build(),
+                why);
+    }
+
+    VolumeStatus withoutReplication() {
+        return VolumeStatusBuilder.builder(status)
+                .replication(null)
+                .conditions(status.conditions().stream()
+                        .filter(condition -> !condition.getType().equals(CONDITION))
+                        .toList())
+                .build();
+    }
+
+    private VolumeStatus with(ReplicationStatus replication, Explanation why) {
+        StatusConditions conditions =
+                new StatusConditions(status.conditions(), resource.getMetadata().getGeneration(), Instant.now());
+        conditions.set(CONDITION, why.equals(SENDING) || why.equals(FOLLOWING), why);
+        return VolumeStatusBuilder.builder(status)
+                .replication(replication)
+                .conditions(conditions.list())
+                .build();
+    }
+
+    private Explanation explain(ReplicationState state, ReplicationTask task) {
+        return switch (state.getRole()) {
+            case SITE_ROLE_PRIMARY, SITE_ROLE_DEMOTING ->
+                task.sendProblem()
+                        .orElseGet(() -> explainSender(state, task.assignment().site()));
+            case SITE_ROLE_FENCED ->
+                new Explanation(
+                        "Fenced",
+                        "the other site was promoted to epoch " + state.getEpoch()
+                                + ", so this volume is read-only. Set spec.role: Standby to follow it; a snapshot will keep the writes that it lacks");
+            case SITE_ROLE_RESYNCING, SITE_ROLE_PROMOTING ->
+                new Explanation(
+                        RoleChanges.title(state.getRole()), "rolling back to the latest state that both sites have");
+            default -> explainStandby(state);
+        };
+    }
+
+    private static Explanation explainSender(ReplicationState state, Optional<Site> site) {
+        if (site.isEmpty()) {
+            return new Explanation(
+                    "SiteNotFound", "spec.replicateTo.site is not in spec.sites of the StorageCluster; add it there");
+        }
+        if (state.getRole() == SiteRole.SITE_ROLE_DEMOTING) {
+            return site.get().type() == SiteType.S3
+                    ? new Explanation(
+                            "DemotionRefused",
+                            "the volume is read-only, but a bucket cannot take over; set spec.role: Primary")
+                    : new Explanation("Demoting", "the volume is read-only and sends its last writes");
+        }
+        if (state.getBase().getSkippedEntries() > 0) {
+            return new Explanation(
+                    "EntriesSkipped",
+                    "the bucket lacks " + state.getBase().getSkippedEntries()
+                            + " entries that are encrypted (SSE), or whose key or metadata S3 cannot store; all others are sent. Protect them by a backup or a site of type Moorage");
+        }
+        return state.hasBase()
+                ? SENDING
+                : new Explanation(
+                        "FirstCopy", "copying all entries to site " + site.get().name());
+    }
+
+    private Explanation explainStandby(ReplicationState state) {
+        if (resource.getSpec().role() != VolumeRole.STANDBY) {
+            return new Explanation(
+                    "PromotionRefused",
+                    "the volume stays a standby. Set spec.promotion.token to the present status.replication.demotionToken of the other site; if that site is lost, set spec.promotion.forceEpoch: "
+                            + (state.getEpoch() + 1));
+        }
+        if (!state.getDemotionToken().isEmpty()) {
+            return new Explanation(
+                    "Demoted", "the other site has all writes; promote it with status.replication.demotionToken");
+        }
+        if (state.getHasOwnWrites()) {
+            return new Explanation("Resyncing", "waiting for the primary to begin; its status reports problems");
+        }
+        boolean isFullCopy =
+                !state.hasBase() || state.hasIncoming() && state.getIncoming().getBaseId() == 0;
+        return isFullCopy
+                ? new Explanation("FirstCopy", "the copy is not complete; the status of the primary reports problems")
+                : FOLLOWING;
+    }
+}

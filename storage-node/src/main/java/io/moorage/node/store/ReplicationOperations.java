@@ -1,0 +1,113 @@
+package io.moorage.node.store;
+
+import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.CreatePin;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.PinKind;
+import io.moorage.protocol.v1.ReleasePin;
+import io.moorage.protocol.v1.ReplicationState;
+import io.moorage.protocol.v1.SiteCheckpoint;
+import io.moorage.protocol.v1.Volume;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * The store's part in the replication between two sites: it keeps a volume's {@link ReplicationState}, pins its checkpoints, and
+ * enforces its fencing token. The token is checked when a command is applied. So a write is either before a demotion in the log, and
+ * in the last checkpoint, or it is refused, whichever API it came from.
+ */
+final class ReplicationOperations {
+    private ReplicationOperations() {}
+
+    /** @throws Refusal READ_ONLY if the command is a write and lacks the volume's fencing token */
+    static void checkFence(VolumeState volume, Command command) {
+        if (command.getFence() != volume.replication.getFence() && isWrite(command)) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_READ_ONLY,
+                    "volume '" + volume.spec.getName() + "' "
+                            + (command.getFence() == 0
+                                    ? "is read-only, because this site is not its primary; write to the other site, or promote this one"
+                                    : "has changed its role or begun another round of replication; read its state again"));
+        }
+    }
+
+    /** Has no default case, so that a new command cannot bypass the fence unnoticed. */
+    private static boolean isWrite(Command command) {
+        return switch (command.getOperationCase()) {
+            case PUT, APPEND, DELETE, DELETE_TREE, RENAME, COPY, COPY_AS_OF, RESTORE_STATE, MOVE_TREE, COMPOSE -> true;
+            case MAKE_DIRECTORY, REMOVE_DIRECTORY, SET_ATTRIBUTES, SET_LOCK, SET_VERSIONING, DELETE_VERSION -> true;
+            case GRANT_LEASE, KEEP_LEASE_ALIVE, REVOKE_LEASE -> true;
+            case TRANSACT ->
+                Stream.concat(
+                                command.getTransact().getSuccessList().stream(),
+                                command.getTransact().getOtherwiseList().stream())
+                        .anyMatch(operation -> !operation.hasGet() && !operation.hasRange());
+            case CREATE_VOLUME, UPDATE_VOLUME, DELETE_VOLUME, SET_REPLICATION -> false;
+            case CREATE_PIN, RENEW_PIN, RELEASE_PIN, SWEEP_HISTORY, EXPIRE_LEASES -> false;
+            case JOIN_EXTENTS, HOLD_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES, MOVE_EXTENTS -> false;
+            case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, SET_CLOSED, OPERATION_NOT_SET -> false;
+        };
+    }
+
+    static Volume set(ApplyContext context, PinOperations pins, VolumeState volume, ReplicationState requested) {
+        if (requested.getRevision() != volume.replication.getRevision()) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_CONFLICT,
+                    "the replication state of volume '" + volume.spec.getName()
+                            + "' was changed meanwhile; read it again");
+        }
+        Set<Long> before = versions(volume.replication);
+        for (long version : versions(requested)) {
+            if (!before.contains(version)) {
+                throw Refusal.invalid("version " + version + " is no checkpoint of volume '" + volume.spec.getName()
+                        + "'; give 0 for a new one");
+            }
+        }
+        ReplicationState.Builder next = requested.toBuilder().setRevision(context.version);
+        if (next.hasBase()) {
+            complete(context, volume, next.getBaseBuilder());
+        }
+        if (next.hasPending()) {
+            complete(context, volume, next.getPendingBuilder());
+        }
+        Set<Long> after = versions(next.build());
+        if (after.contains(context.version)) {
+            pins.create(
+                    volume,
+                    CreatePin.newBuilder()
+                            .setName(pinName(context.version))
+                            .setKind(PinKind.PIN_KIND_REPLICATION)
+                            .build());
+        }
+        before.removeAll(after);
+        before.forEach(version -> pins.release(
+                volume, ReleasePin.newBuilder().setName(pinName(version)).build()));
+        volume.replication = next.build();
+        volume.dirty = true;
+        return volume.toProto();
+    }
+
+    /** Describes the present state in a checkpoint that is new. */
+    private static void complete(ApplyContext context, VolumeState volume, SiteCheckpoint.Builder checkpoint) {
+        if (checkpoint.getVersion() == 0) {
+            checkpoint.setVersion(context.version).setEntries(volume.entries);
+        }
+        if (checkpoint.getTimeMs() == 0) {
+            checkpoint.setTimeMs(context.timeMs);
+        }
+    }
+
+    private static Set<Long> versions(ReplicationState state) {
+        Set<Long> versions = new TreeSet<>(
+                List.of(state.getBase().getVersion(), state.getPending().getVersion()));
+        versions.remove(0L);
+        return versions;
+    }
+
+    private static String pinName(long version) {
+        return "replication/" + version;
+    }
+}
