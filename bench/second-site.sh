@@ -13,8 +13,13 @@ home=$(cd "$(dirname "$0")/.." && pwd)
 PATH=$home:$PATH
 base=${PORT_BASE:-24000}
 declare -A port=([east]=$base [west]=$((base + 500))) proxy=([east]=$((base + 498)) [west]=$((base + 499)))
-trap 'for site in east west; do at $site moorage down --delete-data >/dev/null 2>&1 || true; done; finish' EXIT
-trap 'echo "the drill failed in line $LINENO" >&2' ERR
+end_drill() {
+  local code=$? site
+  for site in east west; do at $site moorage down --signal KILL >/dev/null 2>&1 || true; done
+  stop
+  if ((code == 0)); then rm -rf "$work"; else echo "the drill failed; data and logs are in $work" >&2; fi
+}
+trap end_drill EXIT
 
 at() { MOORAGE_DATA=$work/$1 KUBECONFIG=$work/$1/kubeconfig "${@:2}"; }
 say() { printf '%4d s  %s\n' $SECONDS "$*"; }
@@ -29,14 +34,19 @@ await() {
   local end=$((SECONDS + 300))
   until "$@"; do
     if ((SECONDS > end)); then
-      for site in east west; do at $site kubectl get mvol orders -o yaml >&2; done
       echo "not true after five minutes: $*" >&2
+      for site in east west; do at $site kubectl get mvol orders -o yaml >&2; done
       exit 1
     fi
     sleep 1
   done
 }
-await_checkpoint() { await shows "$1" ".checkpointTime > \"$(date -u +%FT%T.999Z)\""; }
+await_checkpoint() { # PRIMARY; waits until the other site has all earlier writes
+  local now
+  now=$(date -u +%FT%T.%3NZ)
+  request "$1" mark -T "$0" >/dev/null
+  await shows "$1" ".checkpointTime > \"$now\""
+}
 
 # Writes SITE/1, SITE/2, ... until the site is read-only. Notes each digest with the time of its acknowledgement in ms.
 write() {
@@ -97,6 +107,7 @@ at east moorage put "$work/large" orders:large >/dev/null 2>&1
 before=$(<"$work/carried")
 link slow
 await has_carried $((before + (10 << 20)))
+link cut
 say "link slow: $(status east .)"
 at east moorage down --signal KILL >/dev/null
 link up
@@ -136,7 +147,8 @@ wait "$east_writer"
 say "east is fenced"
 before=$(<"$work/carried")
 set_spec east '{role: Standby}'
-await_checkpoint east
+await_checkpoint west
+await shows east '.role == "Standby" and .divergedSnapshot != null'
 say "east follows west: the link carried $(($(<"$work/carried") - before)) bytes"
 check_ledger east "orders@$(status east .divergedSnapshot)" east
 ((found == $(wc -l <"$work/east.ledger")))

@@ -369,8 +369,8 @@ spec:
                 description: "Permits a standby to become the primary. Each value works once, and may stay in the resource."
                 properties:
                   forceEpoch:
-                    description: "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then, and the former primary accepts writes until one site reaches the other. At least 2."
-                    minimum: 2
+                    description: "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then, and the former primary accepts writes until one site reaches the other. At least 1."
+                    minimum: 1
                     type: integer
                   token:
                     description: status.replication.demotionToken of the former primary. It proves that that volume is read-only and that this one has all its writes.
@@ -819,7 +819,7 @@ spec:
                     description: "After a demotion: the value for spec.promotion.token at the other site."
                     type: string
                   divergedSnapshot:
-                    description: Snapshot with the writes that the latest rollback removed. It stays until you delete it.
+                    description: "Snapshot with the writes that the other site never got, from the latest failback or full copy. It stays until you delete it."
                     type: string
                   epoch:
                     description: "1 for the first primary, and 1 more for each promotion that this site knows of."
@@ -1219,8 +1219,8 @@ spec:
                 description: "Permits a standby to become the primary. Each value works once, and may stay in the resource."
                 properties:
                   forceEpoch:
-                    description: "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then, and the former primary accepts writes until one site reaches the other. At least 2."
-                    minimum: 2
+                    description: "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then, and the former primary accepts writes until one site reaches the other. At least 1."
+                    minimum: 1
                     type: integer
                   token:
                     description: status.replication.demotionToken of the former primary. It proves that that volume is read-only and that this one has all its writes.
@@ -1669,7 +1669,7 @@ spec:
                     description: "After a demotion: the value for spec.promotion.token at the other site."
                     type: string
                   divergedSnapshot:
-                    description: Snapshot with the writes that the latest rollback removed. It stays until you delete it.
+                    description: "Snapshot with the writes that the other site never got, from the latest failback or full copy. It stays until you delete it."
                     type: string
                   epoch:
                     description: "1 for the first primary, and 1 more for each promotion that this site knows of."

@@ -98,7 +98,7 @@ public final class SiteTypes {
 
             @JsonPropertyDescription(
                     "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then, and the former primary accepts writes until one site reaches the other.")
-            @Min(2)
+            @Min(1)
             Long forceEpoch) {}
 
     /** Observed state of a volume's replication. */
@@ -131,6 +131,6 @@ public final class SiteTypes {
             String demotionToken,
 
             @JsonPropertyDescription(
-                    "Snapshot with the writes that the latest rollback removed. It stays until you delete it.")
+                    "Snapshot with the writes that the other site never got, from the latest failback or full copy. It stays until you delete it.")
             String divergedSnapshot) {}
 }

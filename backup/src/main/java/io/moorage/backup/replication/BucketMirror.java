@@ -52,7 +52,11 @@ public final class BucketMirror implements ReplicationTarget {
 
     @Override
     public ReplicationState greet(ReplicationState sender) throws IOException {
-        return readMarker();
+        // Whoever can write to the bucket must not be able to fence the volume.
+        return readMarker().toBuilder()
+                .clearEpoch()
+                .setRole(SiteRole.SITE_ROLE_STANDBY)
+                .build();
     }
 
     private ReplicationState readMarker() throws IOException {
@@ -81,6 +85,7 @@ public final class BucketMirror implements ReplicationTarget {
                 .setRole(SiteRole.SITE_ROLE_STANDBY)
                 .setLineage(begin.getSender().getLineage())
                 .setEpoch(begin.getSender().getEpoch())
+                .clearCopyId()
                 .setFence(RoleChanges.newId());
         ReplicationRound round = begin.getRound();
         if (RoleChanges.isSameRound(marker.getIncoming(), round)) {
@@ -99,7 +104,8 @@ public final class BucketMirror implements ReplicationTarget {
     }
 
     private void checkSender(ReplicationState marker, BeginRound begin) throws IOException {
-        if (marker.getRevision() != begin.getExpectedRevision()) {
+        if (marker.getRevision() != begin.getExpectedRevision()
+                || marker.getEpoch() > begin.getSender().getEpoch()) {
             throw anotherSender();
         }
         if (marker.getLineage() != begin.getSender().getLineage()

@@ -46,8 +46,12 @@ public final class ReplicationSender {
         MORE,
         /** The target is rolling back. */
         TARGET_RESYNCING,
+        /** The target accepts writes too, and no epoch decides between the two. */
+        TWO_PRIMARIES,
         /** Nothing was sent, because it would delete more than 90% of the target's entries. */
-        SOURCE_EMPTIED
+        SOURCE_EMPTIED,
+        /** Nothing was sent, because the target has a later checkpoint than this volume remembers. */
+        SOURCE_OUTDATED
     }
 
     /**
@@ -103,6 +107,9 @@ public final class ReplicationSender {
         if (peer.getRole() == SiteRole.SITE_ROLE_RESYNCING) {
             return SendResult.TARGET_RESYNCING;
         }
+        if (RoleChanges.isRival(own, peer)) {
+            return SendResult.TWO_PRIMARIES;
+        }
         if (isIdle(own, peer)) {
             return SendResult.DONE;
         }
@@ -110,6 +117,9 @@ public final class ReplicationSender {
                 && own.getPending().getId()
                         == peer.getIncoming().getCheckpoint().getId();
         if (!isResumed) {
+            if (isOutdated(own, peer)) {
+                return SendResult.SOURCE_OUTDATED;
+            }
             own = replication.set(own.toBuilder()
                     .setPending(SiteCheckpoint.newBuilder().setId(RoleChanges.newId()))
                     .build());
@@ -117,7 +127,7 @@ public final class ReplicationSender {
                 return SendResult.SOURCE_EMPTIED;
             }
         }
-        return runRound(target, own, peer, !isResumed && own.getRole() == SiteRole.SITE_ROLE_DEMOTING);
+        return runRound(target, own, peer, isResumed);
     }
 
     /** Catches up with a commit whose answer was lost. */
@@ -145,14 +155,22 @@ public final class ReplicationSender {
                 && !changedSince(own.getBase()).hasNext();
     }
 
+    /** Detects a volume that went back in time, as after the recovery of a lost majority. The target has the only copy of some writes. */
+    private static boolean isOutdated(ReplicationState own, ReplicationState peer) {
+        return own.getLineage() == peer.getLineage()
+                && own.hasBase()
+                && !peer.getHasOwnWrites()
+                && peer.getBase().getTimeMs() > own.getBase().getTimeMs();
+    }
+
     private static boolean isEmptied(ReplicationState own, ReplicationState peer) {
         return own.getLineage() == peer.getLineage()
                 && own.getPending().getEntries() * MASS_DELETION_FACTOR
                         < peer.getBase().getEntries();
     }
 
-    /** @param isLast whether the pending checkpoint was pinned while the volume was read-only */
-    private SendResult runRound(ReplicationTarget target, ReplicationState own, ReplicationState peer, boolean isLast)
+    private SendResult runRound(
+            ReplicationTarget target, ReplicationState own, ReplicationState peer, boolean isResumed)
             throws IOException, InterruptedException {
         SiteCheckpoint common =
                 RoleChanges.findCheckpoint(peer, own.getBase().getId()).orElse(SiteCheckpoint.getDefaultInstance());
@@ -177,11 +195,13 @@ public final class ReplicationSender {
         if (session.getRole() == SiteRole.SITE_ROLE_RESYNCING) {
             return SendResult.TARGET_RESYNCING;
         }
-        Optional<SiteCheckpoint> atTarget = new RoundTransfer(store, sending, target, session).run(changes);
+        Optional<SiteCheckpoint> atTarget = new RoundTransfer(store, sending, target, session).run(changes, isResumed);
         if (atTarget.isEmpty()) {
             return SendResult.MORE;
         }
         ReplicationState next = committed(sending, atTarget.get());
+        // A resumed checkpoint may have been pinned while clients could still write.
+        boolean isLast = !isResumed && own.getRole() == SiteRole.SITE_ROLE_DEMOTING;
         // The compare-and-set fails if the role has changed since the checkpoint was pinned.
         replication.set(
                 isLast && session.getCopyId() != 0 ? RoleChanges.completeDemotion(next, session.getCopyId()) : next);

@@ -20,7 +20,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** Sends the keys of one round in batches. The keys of a batch travel in parallel; then the target records the position. For one use. */
 final class RoundTransfer {
@@ -42,7 +41,7 @@ final class RoundTransfer {
     private final long version;
     private final ReplicationTarget target;
     private final ReplicationState session;
-    private final AtomicLong skippedEntries;
+    private final ReplicationRound.Builder round;
 
     RoundTransfer(VolumeStore store, ReplicationState sender, ReplicationTarget target, ReplicationState session) {
         this.store = store;
@@ -50,8 +49,7 @@ final class RoundTransfer {
         this.version = sender.getPending().getVersion();
         this.target = target;
         this.session = session;
-        this.skippedEntries =
-                new AtomicLong(session.getIncoming().getCheckpoint().getSkippedEntries());
+        this.round = session.getIncoming().toBuilder();
     }
 
     /** Leaves out directories without a marker, and keys with a lease: at the other site, nobody would release such a lock. */
@@ -59,15 +57,18 @@ final class RoundTransfer {
         return entry.getVersion() != 0 && entry.getLeaseId() == 0;
     }
 
-    /** Returns the checkpoint that the target has committed; empty if the time slice ended first. */
-    Optional<SiteCheckpoint> run(ChangedKeys changes) throws IOException, InterruptedException {
-        ReplicationRound.Builder round = session.getIncoming().toBuilder();
+    /**
+     * Returns the checkpoint that the target has committed; empty if the time slice ended first.
+     *
+     * @param isResumed sends the first key alone. If it fails again and again, no other key fills the target with versions
+     */
+    Optional<SiteCheckpoint> run(ChangedKeys changes, boolean isResumed) throws IOException, InterruptedException {
         Iterator<ChangedKey> keys = baseVersion == 0
                 ? changes.all(version, round.getLastKey())
                 : changes.between(baseVersion, version, round.getLastKey());
         long start = System.nanoTime();
-        while (keys.hasNext()) {
-            round.setLastKey(sendBatch(keys)).getCheckpointBuilder().setSkippedEntries(skippedEntries.get());
+        for (int limit = isResumed ? 1 : BATCH_KEYS; keys.hasNext(); limit = BATCH_KEYS) {
+            sendBatch(keys, limit);
             if (keys.hasNext()) {
                 target.advance(session, round.build());
                 if (System.nanoTime() - start > TIME_SLICE.toNanos()) {
@@ -79,30 +80,21 @@ final class RoundTransfer {
         return Optional.of(round.getCheckpoint());
     }
 
-    /** Returns the last key of the batch. */
-    private String sendBatch(Iterator<ChangedKey> keys) throws IOException, InterruptedException {
+    private void sendBatch(Iterator<ChangedKey> keys, int limit) throws IOException, InterruptedException {
         ExecutorService shortFiles =
                 Executors.newFixedThreadPool(SHORT_THREADS, DaemonThreads.named("replicate-short"));
         ExecutorService longFiles = Executors.newFixedThreadPool(LONG_THREADS, DaemonThreads.named("replicate-long"));
-        String last = "";
         try {
-            Map<String, Future<?>> sent = new LinkedHashMap<>();
+            Map<String, Future<Integer>> sent = new LinkedHashMap<>();
             long bytes = 0;
-            while (sent.size() < BATCH_KEYS && bytes < BATCH_BYTES && keys.hasNext()) {
+            while (sent.size() < limit && bytes < BATCH_BYTES && keys.hasNext()) {
                 ChangedKey key = keys.next();
                 bytes += key.size();
-                sent.put(key.key(), (key.size() < LONG_BYTES ? shortFiles : longFiles).submit(() -> {
-                            send(key);
-                            return null;
-                        }));
+                sent.put(key.key(), (key.size() < LONG_BYTES ? shortFiles : longFiles).submit(() -> send(key)));
             }
-            for (Map.Entry<String, Future<?>> each : sent.entrySet()) {
-                last = each.getKey();
-                each.getValue().get();
+            for (Map.Entry<String, Future<Integer>> each : sent.entrySet()) {
+                await(each.getKey(), each.getValue());
             }
-            return last;
-        } catch (ExecutionException e) {
-            throw new IOException("cannot send '" + last + "': " + e.getCause().getMessage(), e.getCause());
         } finally {
             // A bucket has no fence, so no write of this batch may be left running when a later round begins.
             shortFiles.shutdownNow();
@@ -112,11 +104,24 @@ final class RoundTransfer {
         }
     }
 
-    private void send(ChangedKey changed) throws IOException {
+    /** Moves the position past a key. If the key failed, records the position before it, so that the next attempt begins there. */
+    private void await(String key, Future<Integer> sent) throws IOException, InterruptedException {
+        try {
+            long skipped = round.getCheckpoint().getSkippedEntries() + sent.get();
+            round.setLastKey(key).getCheckpointBuilder().setSkippedEntries(skipped);
+        } catch (ExecutionException e) {
+            if (!round.getLastKey().equals(session.getIncoming().getLastKey())) {
+                target.advance(session, round.build());
+            }
+            throw new IOException("cannot send '" + key + "': " + e.getCause().getMessage(), e.getCause());
+        }
+    }
+
+    /** Returns by how much the number of skipped entries changes. */
+    private int send(ChangedKey changed) throws IOException {
         Optional<Entry> before = inBase(changed.key());
         try (EntryReader reader = open(changed.key(), version)) {
             Optional<Entry> now = replicated(reader);
-            skippedEntries.addAndGet(countSkipped(now) - countSkipped(before));
             if (now.filter(target::canStore).isPresent()) {
                 Optional<Entry> origin = changed.origin().equals(changed.key()) ? before : inBase(changed.origin());
                 target.put(
@@ -126,6 +131,7 @@ final class RoundTransfer {
             } else if (before.filter(target::canStore).isPresent()) {
                 target.delete(session, changed.key());
             }
+            return countSkipped(now) - countSkipped(before);
         }
     }
 

@@ -139,6 +139,18 @@ class SecondSiteTest {
     }
 
     @Test
+    void keyThatKeepsFailingDoesNotRepeatOthers() throws Exception {
+        put(a, "poison", 1);
+        put(a, "quiet", 1);
+        losesRequest = request -> request.getPut().getKey().equals("poison");
+        assertThatThrownBy(() -> send(a, b)).hasMessageContaining("poison");
+        sentBytes.set(0);
+        assertThatThrownBy(() -> send(a, b)).hasMessageContaining("poison");
+        assertThat(sentBytes).hasValue(0);
+        sync(a, b);
+    }
+
+    @Test
     void standbyRefusesWritesOnEveryApi() throws Exception {
         sync(a, b);
         assertThat(http("PUT", "/storage/volumes/" + name(b) + "/files/x", "x")).contains("read-only");
@@ -195,6 +207,9 @@ class SecondSiteTest {
         losesRequest = StandbyRequest::hasCommit;
         assertThatThrownBy(() -> send(a, b)).hasMessageContaining("lost");
 
+        long duringRound =
+                b.history().createSnapshot("during-round", CALL).pin().getVersion();
+        assertThat(b.stat("kept", CALL.withAsOfVersion(duringRound))).isPresent();
         promote(b, "", 2);
         for (StandbyRequest late : delivered.stream()
                 .filter(each -> each.hasDelete() || each.hasBegin() || each.hasCommit())
@@ -226,6 +241,7 @@ class SecondSiteTest {
         assertThat(contents(b)).containsOnlyKeys("kept");
 
         promote(b, "", 2);
+        assertThat(send(b, recreated)).isEqualTo(SendResult.TWO_PRIMARIES);
         demote(recreated);
         sync(b, recreated);
         b.deleteTree("", 10, CALL);
@@ -234,8 +250,14 @@ class SecondSiteTest {
     }
 
     @Test
-    void fullCopyReplacesAStandbyWithoutCommonCheckpoint() throws Exception {
+    void outdatedSourceReplacesTheStandbyOnlyOnRequest() throws Exception {
         sync(a, b);
+        a.replication()
+                .update(own -> own.toBuilder()
+                        .setBase(own.getBase().toBuilder().setId(2).setTimeMs(1))
+                        .build());
+        assertThat(send(a, b)).isEqualTo(SendResult.SOURCE_OUTDATED);
+
         a.replication().update(own -> own.toBuilder().clearBase().build());
         a.rename("kept", "other", ALWAYS, ALWAYS, CALL);
         sync(a, b);

@@ -38,6 +38,8 @@ import java.util.stream.Stream;
  */
 public final class RoleChanges {
     private static final SecureRandom RANDOM = new SecureRandom();
+    /** A larger step is not believed. Otherwise one message could use up all epochs, and no promotion would be possible. */
+    private static final long MAX_EPOCH_STEP = 1_000_000;
 
     private RoleChanges() {}
 
@@ -49,6 +51,11 @@ public final class RoleChanges {
     /** Whether a volume sends its changes to the other site. */
     public static boolean isSender(ReplicationState state) {
         return state.getRole() == SITE_ROLE_PRIMARY || state.getRole() == SITE_ROLE_DEMOTING;
+    }
+
+    /** Whether the other site is another volume that accepts writes. */
+    public static boolean isRival(ReplicationState own, ReplicationState peer) {
+        return peer.getRole() == SITE_ROLE_PRIMARY && peer.getCopyId() != own.getCopyId();
     }
 
     /** Returns the name of a role in statuses and messages, such as "Standby". */
@@ -75,7 +82,7 @@ public final class RoleChanges {
      * @param forceEpoch the epoch to begin without a token, or 0. It fits only once, so it can stay in the resource
      */
     public static ReplicationState declarePrimary(ReplicationState own, String token, long forceEpoch) {
-        if (own.getLineage() == 0) {
+        if (own.getRole() == SiteRole.SITE_ROLE_UNSPECIFIED || own.getLineage() == 0 && forceEpoch == 1) {
             return withRole(own, SITE_ROLE_PRIMARY)
                     .setCopyId(newId())
                     .setLineage(newId())
@@ -86,14 +93,15 @@ public final class RoleChanges {
             return withRole(own, SITE_ROLE_PRIMARY).build();
         }
         boolean isStandby = own.getRole() == SITE_ROLE_STANDBY;
-        boolean isPlanned = isStandby && !own.hasIncoming() && token.equals(token(own, own.getCopyId()));
+        boolean isPlanned =
+                isStandby && own.hasBase() && !own.hasIncoming() && token.equals(token(own, own.getCopyId()));
         boolean isForced = (isStandby || own.getRole() == SITE_ROLE_FENCED) && forceEpoch == own.getEpoch() + 1;
         if (!isPlanned && !isForced) {
             return own;
         }
         // An incomplete first copy has no checkpoint to return to, and may be all that is left of the data.
         ReplicationState.Builder next = own.hasIncoming() && own.hasBase()
-                ? withRollback(own, SITE_ROLE_PROMOTING)
+                ? withRole(own, SITE_ROLE_PROMOTING)
                 : withRole(own, SITE_ROLE_PRIMARY);
         return next.setEpoch(own.getEpoch() + 1)
                 .clearIncoming()
@@ -119,7 +127,7 @@ public final class RoleChanges {
         if (own.getLineage() == 0 || own.getLineage() != peer.getLineage() || own.getCopyId() == peer.getCopyId()) {
             return own;
         }
-        boolean isSuperseded = peer.getEpoch() > own.getEpoch();
+        boolean isSuperseded = peer.getEpoch() > own.getEpoch() && peer.getEpoch() <= own.getEpoch() + MAX_EPOCH_STEP;
         // Two forced promotions can begin the same epoch. Then the site that is declared a standby yields.
         boolean yields = own.getRole() == SITE_ROLE_DEMOTING
                 && peer.getRole() == SITE_ROLE_PRIMARY
@@ -152,18 +160,22 @@ public final class RoleChanges {
         }
         boolean isFull = round.getBaseId() == 0;
         boolean needsRollback = own.getHasOwnWrites() || own.hasIncoming() || isFull && !isEmpty;
-        ReplicationState.Builder next =
-                needsRollback ? withRollback(own, SITE_ROLE_RESYNCING) : withRole(own, SITE_ROLE_STANDBY);
+        ReplicationState.Builder next = withRole(own, needsRollback ? SITE_ROLE_RESYNCING : SITE_ROLE_STANDBY)
+                .setIncoming(round);
+        if (discardsWrites(next.build())) {
+            next.setDivergedSnapshot("diverged-" + own.getRevision());
+        }
         if (!isFull) {
             next.setBase(findCheckpoint(own, round.getBaseId())
                     .orElseThrow(() -> conflict("lacks the checkpoint that the round starts from")));
         } else if (own.getHasOwnWrites() && !isEmpty) {
-            // A forced promotion during the full copy returns to this state.
-            next.setBase(SiteCheckpoint.newBuilder().setId(newId()));
+            // A forced promotion during the full copy returns to this state. It lacks the other site's later writes.
+            next.setBase(SiteCheckpoint.newBuilder()
+                    .setId(newId())
+                    .setTimeMs(Math.max(1, own.getBase().getTimeMs())));
         }
         return next.setLineage(begin.getSender().getLineage())
                 .setEpoch(begin.getSender().getEpoch())
-                .setIncoming(round)
                 .clearPending()
                 .clearDemotionToken()
                 .build();
@@ -185,7 +197,8 @@ public final class RoleChanges {
             throw conflict(
                     "holds data that did not come from this volume, and stays untouched. If this volume was lost and created again, promote the target; otherwise name an empty one");
         }
-        if (isRelated && sender.getEpoch() < own.getEpoch()) {
+        if (sender.getEpoch() < (isRelated ? own.getEpoch() : 1)
+                || sender.getEpoch() > own.getEpoch() + MAX_EPOCH_STEP) {
             throw conflict("is in epoch " + own.getEpoch() + " and takes nothing from epoch " + sender.getEpoch());
         }
         if (begin.getExpectedRevision() != own.getRevision()) {
@@ -213,8 +226,10 @@ public final class RoleChanges {
                 : withRole(own, SITE_ROLE_STANDBY).setHasOwnWrites(false);
     }
 
-    private static ReplicationState.Builder withRollback(ReplicationState own, SiteRole role) {
-        return withRole(own, role).setDivergedSnapshot("diverged-" + own.getRevision());
+    /** Whether a rollback may remove more than an incomplete round. */
+    static boolean discardsWrites(ReplicationState state) {
+        return state.getRole() == SITE_ROLE_RESYNCING
+                && (state.getHasOwnWrites() || state.getIncoming().getBaseId() == 0);
     }
 
     /** Also replaces the fence, so that no write that is still on its way takes effect. */

@@ -102,7 +102,8 @@ public final class VolumeReplication {
         }
         CallOptions fenced = STRONG.withFence(state.getFence());
         deleteAll(UPLOADS, fenced);
-        String snapshot = state.getDivergedSnapshot();
+        String diverged = state.getDivergedSnapshot();
+        String snapshot = RoleChanges.discardsWrites(state) ? diverged : "incomplete-" + state.getRevision();
         if (!state.hasIncoming() || state.getIncoming().getBaseId() != 0) {
             restore(state.getBase().getVersion(), hasSnapshot(snapshot) ? "" : snapshot, fenced);
         } else if (volume.getUsage().getEntries() > 0) {
@@ -112,7 +113,7 @@ public final class VolumeReplication {
             deleteAll("", fenced);
         }
         set(RoleChanges.completeRollback(state)
-                .setDivergedSnapshot(hasSnapshot(snapshot) ? snapshot : "")
+                .setDivergedSnapshot(hasSnapshot(diverged) ? diverged : "")
                 .build());
     }
 

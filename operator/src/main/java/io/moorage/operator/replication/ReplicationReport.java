@@ -27,7 +27,8 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
     private static final Explanation FOLLOWING = new Explanation(
             "Following", "the volume is a read-only copy; status.replication.checkpointTime says how recent");
     /** Reasons that are steps of a first copy or of a switch. */
-    private static final Set<String> TRANSIENT = Set.of("FirstCopy", "Demoting", "Demoted", "Resyncing", "Promoting");
+    private static final Set<String> TRANSIENT =
+            Set.of("Connecting", "FirstCopy", "Demoting", "Demoted", "Resyncing", "Promoting");
 
     static boolean isProblem(Condition condition) {
         return condition.getStatus().equals("False") && !TRANSIENT.contains(condition.getReason());

@@ -1,5 +1,7 @@
 package io.moorage.operator.replication;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.moorage.backup.replication.BucketMirror;
 import io.moorage.backup.replication.ReplicationSender;
 import io.moorage.backup.replication.ReplicationSender.Backlog;
@@ -31,6 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +50,9 @@ final class ReplicationTask implements AutoCloseable {
     private static final Duration MAX_BACK_OFF = Duration.ofSeconds(10);
     /** The pause after a measurement is so many times its duration, which bounds the load of a large backlog. */
     private static final int MEASURING_PAUSE = 5;
+    /** A task sends only when its predecessor has stopped, because a bucket does not refuse late writes. */
+    private static final Cache<VolumeRef, ReentrantLock> SENDING =
+            Caffeine.newBuilder().weakValues().build();
 
     /**
      * What a task works on. If any of it changes, a new task replaces this one.
@@ -65,6 +71,7 @@ final class ReplicationTask implements AutoCloseable {
     private final VolumeReplication replication;
     private final ReplicationSender sender;
     private final ScheduledExecutorService siteThreads;
+    private final ReentrantLock sending;
     private final List<Future<?>> loops;
 
     private volatile Lag lag;
@@ -90,6 +97,11 @@ final class ReplicationTask implements AutoCloseable {
         this.replication = assignment.client.store(assignment.volume).replication();
         this.sender = new ReplicationSender(assignment.client, assignment.volume);
         this.siteThreads = siteThreads;
+        this.sending = SENDING.get(assignment.volume, volume -> new ReentrantLock());
+        this.sendProblem = assignment
+                .site
+                .map(site -> new Explanation("Connecting", "no round with site " + site.name() + " has ended yet"))
+                .orElse(null);
         this.loops = List.of(
                 localThreads.scheduleWithFixedDelay(this::workLocally, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS),
                 siteThreads.scheduleWithFixedDelay(this::sendIfDue, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
@@ -148,7 +160,7 @@ final class ReplicationTask implements AutoCloseable {
     }
 
     private synchronized void sendIfDue() {
-        if (assignment.site.isEmpty() || System.nanoTime() - nextSendNanos < 0) {
+        if (assignment.site.isEmpty() || System.nanoTime() - nextSendNanos < 0 || !sending.tryLock()) {
             return;
         }
         Site site = assignment.site.get();
@@ -169,6 +181,8 @@ final class ReplicationTask implements AutoCloseable {
                 pause = backOff;
                 backOff = Collections.min(List.of(backOff.multipliedBy(2), MAX_BACK_OFF));
             }
+        } finally {
+            sending.unlock();
         }
         nextSendNanos = System.nanoTime() + pause.toNanos();
     }
@@ -201,6 +215,14 @@ final class ReplicationTask implements AutoCloseable {
             case DONE, MORE -> null;
             case TARGET_RESYNCING ->
                 new Explanation("Resyncing", "the target is rolling back; its status has the details");
+            case SOURCE_OUTDATED ->
+                new Explanation(
+                        "SourceOutdated",
+                        "the target has a later state than this volume, so nothing is sent. Promote the target; or, to overwrite it, remove spec.replicateTo and add it again");
+            case TWO_PRIMARIES ->
+                new Explanation(
+                        "TwoPrimaries",
+                        "the target is a primary too. Set spec.role: Standby at the site that shall follow; if that volume was created anew, also save its files, delete it, and create it as a standby");
             case SOURCE_EMPTIED ->
                 new Explanation(
                         "SourceEmptied",

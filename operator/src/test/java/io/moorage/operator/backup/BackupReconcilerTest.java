@@ -203,7 +203,8 @@ class BackupReconcilerTest {
         assertThatThrownBy(() -> TestFiles.put(photos, "b", new byte[1], CallOptions.DEFAULT))
                 .hasMessageContaining("read-only");
 
-        patchPhotos("{'role':'Primary'}", "False SiteNotFound");
+        patchPhotos("{'role':'Primary'}", "False PromotionRefused");
+        patchPhotos("{'promotion':{'forceEpoch':1}}", "False SiteNotFound");
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(kubernetes.metrics().scrape())
                         .containsPattern("moorage_replication_lag_bytes\\{.*} 10.0"));

@@ -37,7 +37,12 @@ final class PinOperations {
 
     PinResult create(VolumeState volume, CreatePin create) {
         if (create.getAsOfVersion() == 0) {
-            return create(volume, create, context.version);
+            boolean isKept =
+                    create.getKind() == PinKind.PIN_KIND_SNAPSHOT || create.getKind() == PinKind.PIN_KIND_BACKUP;
+            return create(
+                    volume,
+                    create,
+                    isKept ? ReplicationOperations.consistentVersion(context, volume) : context.version);
         }
         context.requireEarlierState(volume, create.getAsOfVersion());
         return create(volume, create, create.getAsOfVersion());

@@ -8,6 +8,7 @@ import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReleasePin;
 import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.SiteCheckpoint;
+import io.moorage.protocol.v1.SiteRole;
 import io.moorage.protocol.v1.Volume;
 import java.util.List;
 import java.util.Set;
@@ -50,6 +51,14 @@ final class ReplicationOperations {
             case JOIN_EXTENTS, HOLD_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES, MOVE_EXTENTS -> false;
             case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, SET_CLOSED, OPERATION_NOT_SET -> false;
         };
+    }
+
+    /** Returns the version for a snapshot or backup: the present one, or the base of a standby that is between two checkpoints. */
+    static long consistentVersion(ApplyContext context, VolumeState volume) {
+        ReplicationState state = volume.replication;
+        boolean isMixed = state.getRole() == SiteRole.SITE_ROLE_PROMOTING
+                || state.getRole() == SiteRole.SITE_ROLE_STANDBY && state.hasIncoming();
+        return isMixed && state.hasBase() ? state.getBase().getVersion() : context.version;
     }
 
     static Volume set(ApplyContext context, PinOperations pins, VolumeState volume, ReplicationState requested) {

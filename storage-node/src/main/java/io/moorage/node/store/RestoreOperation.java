@@ -92,7 +92,10 @@ final class RestoreOperation {
             added += each.from() == null ? 1 : 0;
             removed += each.to() == null ? 1 : 0;
         }
-        volume.checkQuota(added - removed, growth);
+        // A quota must not block the promotion of a standby.
+        if (volume.replication.getFence() == 0) {
+            volume.checkQuota(added - removed, growth);
+        }
         return RestoreResult.newBuilder().setAdded(added).setRemoved(removed).setChanged(keys.size() - added - removed);
     }
 
