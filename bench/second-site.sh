@@ -2,7 +2,7 @@
 # A drill with two local clusters, east and west, and a writer that keeps a ledger of acknowledged writes. The link between
 # them is cut, slowed and healed; east is killed; west is promoted by force in the middle of a round; east fails back, and
 # takes over again as planned. Fails if a write is missing that the status had reported as replicated, or if any other
-# write is not in the snapshot of diverged writes. Needs kubectl, jq, python3 and five minutes.
+# write is not in the snapshot of diverged writes. Needs kubectl, jq and python3.
 #
 #   [NODES=3] bench/second-site.sh DIRECTORY
 set -euo pipefail
@@ -103,7 +103,7 @@ link cut
 await shows east '.lagSeconds > 15'
 say "link cut: $(status east .)"
 head -c 12M /dev/urandom >"$work/large"
-at east moorage put "$work/large" orders:large >/dev/null 2>&1
+request east large -T "$work/large" >/dev/null
 before=$(<"$work/carried")
 link slow
 await has_carried $((before + (10 << 20)))
@@ -118,18 +118,18 @@ say "east was killed after 10 MiB of a file of 12 MiB, and resumed: the link car
 
 # The two files appear in one step, and only the short one arrives before the link is cut.
 link cut
-at east moorage put "$work/large" orders:staged/long >/dev/null 2>&1
-at east moorage put "$0" orders:staged/short >/dev/null 2>&1
-at east moorage mv orders:staged/ orders:pair/ >/dev/null
+request east pair/long -T "$work/large" >/dev/null
+request east pair/short -T "$0" >/dev/null
+at east moorage mv orders:pair/ orders:moved/ >/dev/null
 link slow
-await has west pair/short
+await has west moved/pair/short
 link cut
 shown=$(status west .checkpointTime)
 say "link cut in a round: $(status east .)"
 set_spec west '{role: Primary, promotion: {forceEpoch: 2}}'
 await shows west '.role == "Primary"'
 say "west is promoted by force"
-[[ $(request west pair/short --head) == 404 ]]
+[[ $(request west moved/pair/short --head) == 404 ]]
 check_ledger west orders east
 replicated=$found
 promised=$(awk -v shown="$(date -d "$shown" +%s%3N)" '$1 < shown' "$work/east.ledger" | wc -l)
@@ -166,6 +166,6 @@ check_ledger east orders west
 await has west switched
 for site in east west; do at $site moorage get -r orders: "$work/$site.files" >/dev/null 2>&1; done
 diff -r "$work/east.files" "$work/west.files"
-diff -r "$work/tree" "$work/west.files/moved"
+diff -r "$work/tree" "$work/west.files/moved/tree"
 (($(find "$work/west.files/east" -type f | wc -l) == replicated))
 say "east has all $found writes of west, and both sites are equal"

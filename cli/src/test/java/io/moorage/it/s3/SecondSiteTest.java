@@ -57,6 +57,7 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ReplicationConfiguration;
 import software.amazon.awssdk.services.s3.model.ReplicationRule;
+import software.amazon.awssdk.services.s3.model.Tag;
 
 /** Replicates between volumes of one cluster, over its REST and S3 APIs and a link that fails on demand. */
 @ExtendWith(S3Fixture.class)
@@ -118,7 +119,7 @@ class SecondSiteTest {
         a.append("log", "", ALWAYS, new ByteArrayInputStream(new byte[10]), 10, CALL);
         s3.putObjectTagging(request -> request.bucket(name(a))
                 .key("kept")
-                .tagging(tags -> tags.tagSet(tag -> tag.key("k").value("v"))));
+                .tagging(tags -> tags.tagSet(Tag.builder().key("k").value("v").build())));
         assertThat(sender(a).backlog(a.replication().read())).isEqualTo(new ReplicationSender.Backlog(8, 600_010));
         assertThat(sync(a, b)).isLessThan(100);
         assertThat(sender(a).backlog(a.replication().read()).entries()).isZero();
