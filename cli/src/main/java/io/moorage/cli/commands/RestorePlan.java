@@ -115,7 +115,8 @@ final class RestorePlan {
                 .ifPresent(count -> losses.add("the backup of volume " + name + " lacks " + count
                         + " files that were unreadable; an older one (--at) may have them"));
         volume.withObject("/metadata").put("name", name);
-        volume.withObject("/spec").remove("cloneFrom");
+        // A restored volume is a new one, and has no part in the replication of the original.
+        volume.withObject("/spec").remove(List.of("cloneFrom", "replicateTo", "role", "promotion"));
         ObjectNode source = inCluster(volume)
                 .withObject("/spec")
                 .putObject("restoreFrom")

@@ -60,7 +60,10 @@ final class CloneOperations {
         }
         CloneProgress progress = CloneProgress.newBuilder()
                 .setSourceId(source.id)
-                .setVersion(start.getVersion() == 0 ? context.version : start.getVersion())
+                .setVersion(
+                        start.getVersion() == 0
+                                ? ReplicationOperations.consistentVersion(context, source)
+                                : start.getVersion())
                 .build();
         VolumeState clone = context.volumes.create(context, start.getSpec(), progress);
         pins.pinSourceOf(clone);

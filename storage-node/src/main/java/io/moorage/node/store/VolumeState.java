@@ -12,6 +12,7 @@ import io.moorage.protocol.v1.LoanTotal;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.PinKind;
+import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.RetentionMode;
 import io.moorage.protocol.v1.Tombstone;
 import io.moorage.protocol.v1.VersioningState;
@@ -78,6 +79,9 @@ final class VolumeState {
     /** {@link #borrowedExtents} by lender. Empty if the volume began to borrow before store format 6. */
     final Map<Long, LoanTotal> loans = new TreeMap<>();
 
+    /** Has revision 0 if the volume was never replicated. */
+    ReplicationState replication;
+
     final Placements placements = new Placements();
     final DirectoryVersioning directories = new DirectoryVersioning();
     final ChangeFeedWriter.State feed;
@@ -104,6 +108,7 @@ final class VolumeState {
         complianceUntilMs = volume.getComplianceUntilMs();
         legalHolds = volume.getLegalHolds();
         horizon = volume.hasHistoryHorizon() ? volume.getHistoryHorizon() : null;
+        replication = volume.getReplication();
         ownerId = volume.getOwnerId();
         lentExtents = volume.getLentExtents();
         borrowedExtents = volume.getBorrowedExtents();
@@ -147,6 +152,9 @@ final class VolumeState {
         }
         if (tombstone != null) {
             volume.setTombstone(tombstone);
+        }
+        if (replication.getRevision() != 0) {
+            volume.setReplication(replication);
         }
         return volume.setId(id)
                 .setSpec(spec)

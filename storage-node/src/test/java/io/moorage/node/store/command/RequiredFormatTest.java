@@ -13,6 +13,7 @@ import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.Rename;
 import io.moorage.protocol.v1.RestoreState;
+import io.moorage.protocol.v1.SetReplication;
 import io.moorage.protocol.v1.StartClone;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.VersioningState;
@@ -62,10 +63,12 @@ class RequiredFormatTest {
     }
 
     @Test
-    void clonesNeedFormat6() {
+    void clonesAndReplicationNeedFormat6() {
         assertThat(Stream.of(
                         Command.newBuilder().setStartClone(StartClone.getDefaultInstance()),
-                        Command.newBuilder().setContinueClone(ContinueClone.getDefaultInstance())))
+                        Command.newBuilder().setContinueClone(ContinueClone.getDefaultInstance()),
+                        Command.newBuilder().setSetReplication(SetReplication.getDefaultInstance()),
+                        Command.newBuilder().setFence(1).setPut(Put.newBuilder().setKey("a"))))
                 .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 6);
     }
 
