@@ -53,7 +53,7 @@ spec:
             description: Desired state. Must have exactly one of volumeRef and clusterRef.
             properties:
               clusterRef:
-                description: "StorageCluster of whose Volumes to take the snapshot, one after the other. Volumes that are newer than the Snapshot are left out. Cannot be changed."
+                description: "StorageCluster of whose Volumes to take the snapshot, one after the other. It covers the Volumes that exist when it becomes Ready. Cannot be changed."
                 properties:
                   name:
                     description: Name of the resource. It is in the same namespace.
@@ -224,7 +224,7 @@ spec:
             description: Desired state. Must have exactly one of volumeRef and clusterRef.
             properties:
               clusterRef:
-                description: "StorageCluster of whose Volumes to take the snapshot, one after the other. Volumes that are newer than the Snapshot are left out. Cannot be changed."
+                description: "StorageCluster of whose Volumes to take the snapshot, one after the other. It covers the Volumes that exist when it becomes Ready. Cannot be changed."
                 properties:
                   name:
                     description: Name of the resource. It is in the same namespace.

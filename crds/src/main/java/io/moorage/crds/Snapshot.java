@@ -72,7 +72,7 @@ public class Snapshot extends CustomResource<Snapshot.SnapshotSpec, Snapshot.Sna
             Reference volumeRef,
 
             @JsonPropertyDescription(
-                    "StorageCluster of whose Volumes to take the snapshot, one after the other. Volumes that are newer than the Snapshot are left out. Cannot be changed.")
+                    "StorageCluster of whose Volumes to take the snapshot, one after the other. It covers the Volumes that exist when it becomes Ready. Cannot be changed.")
             @ValidationRule(value = ValidationRules.IMMUTABLE, message = "cannot be changed: make a new Snapshot")
             Reference clusterRef,
 

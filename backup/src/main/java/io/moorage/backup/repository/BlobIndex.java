@@ -64,7 +64,7 @@ final class BlobIndex {
 
     /** Finds a blob of either type. Earlier releases stored equal bytes only under the type that came first. */
     Optional<Location> find(String blob) {
-        return find(BlobType.DATA, blob).or(() -> find(BlobType.TREE, blob));
+        return find(BlobType.TREE, blob).or(() -> find(BlobType.DATA, blob));
     }
 
     synchronized Optional<Location> find(BlobType type, String blob) {

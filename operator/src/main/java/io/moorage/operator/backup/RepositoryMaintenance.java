@@ -38,6 +38,8 @@ final class RepositoryMaintenance {
     static final String VOLUME_UID_TAG = "uid";
 
     static final String FAILED = "MaintenanceFailed";
+
+    private static final String NOT_EXTENDED = "object locks, if the repository has any, were not extended: ";
     /** Pruning discards what unfinished backups have uploaded, so it waits for them. But a full target needs it to let them finish. */
     private static final int MAX_POSTPONED_DAYS = 7;
 
@@ -77,7 +79,12 @@ final class RepositoryMaintenance {
             tasks.end(uid);
             Instant start = startByUid.remove(uid);
             if (start == null) {
-                task.get().failure().ifPresent(failure -> reportExtensionFailure(schedule, status, failure));
+                reportExtension(schedule, status, task.get());
+                if (task.get().failure().isPresent()) {
+                    // The next round tries again, within an hour.
+                    extensionDayByUid.remove(uid);
+                    return;
+                }
             } else if (!wasLocked) {
                 report(schedule, status, task.get(), start);
             }
@@ -113,13 +120,12 @@ final class RepositoryMaintenance {
         }
     }
 
-    /** Keeps an earlier failure in the status, because it may name damaged files. */
-    private void reportExtensionFailure(
-            ScheduledBackup schedule, ScheduledBackupStatusBuilder status, Throwable failure) {
-        String why = "object locks, if the repository has any, were not extended: " + CopyTasks.explain(failure);
-        events.warning(schedule, FAILED, why);
-        if (status.maintenanceFailure() == null) {
-            status.maintenanceFailure(why);
+    /** Keeps the failure of a maintenance in the status, because it may name damaged files. */
+    private void reportExtension(ScheduledBackup schedule, ScheduledBackupStatusBuilder status, CopyTask task) {
+        Optional<String> failure = task.failure().map(cause -> NOT_EXTENDED + CopyTasks.explain(cause));
+        failure.ifPresent(why -> events.warning(schedule, FAILED, why));
+        if (status.maintenanceFailure() == null || status.maintenanceFailure().startsWith(NOT_EXTENDED)) {
+            status.maintenanceFailure(failure.orElse(null));
         }
     }
 

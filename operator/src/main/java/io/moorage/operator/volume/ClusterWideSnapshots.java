@@ -58,12 +58,22 @@ final class ClusterWideSnapshots {
                     "StorageCluster " + name + " is paused; the snapshot will be created when it is resumed");
         }
         List<Pin> pins = new ArrayList<>();
-        List<String> failures = forEachVolume(
-                snapshot,
-                cluster,
-                kubernetes,
-                (group, volume) ->
-                        pins.add(catalogs.operations(cluster).pin(group, volume, SnapshotLifecycle.pinName(snapshot))));
+        String pinName = SnapshotLifecycle.pinName(snapshot);
+        // One read for each group, so that a retry writes no log entries for the volumes that are done.
+        Map<GroupId, List<Pin>> existing = new HashMap<>();
+        List<String> failures = forEachVolume(snapshot, cluster, kubernetes, (group, volume) -> {
+            VolumeOperations operations = catalogs.operations(cluster);
+            pins.add(
+                    existing
+                            .computeIfAbsent(
+                                    group,
+                                    id -> operations.volumesWithSnapshots(id).getSnapshotsList())
+                            .stream()
+                            .filter(pin ->
+                                    pin.getVolumeId() == volume && pin.getName().equals(pinName))
+                            .findFirst()
+                            .orElseGet(() -> operations.pin(group, volume, pinName)));
+        });
         if (status.creationTime() == null) {
             // Also if some volumes failed, so that an incomplete snapshot expires too.
             pins.stream()
@@ -79,10 +89,7 @@ final class ClusterWideSnapshots {
                             + String.join("; ", failures.subList(0, Math.min(SHOWN_FAILURES, failures.size()))));
         }
         if (pins.isEmpty()) {
-            return SnapshotStep.waiting(
-                    "VolumeNotFound",
-                    "StorageCluster " + name
-                            + " has no Volume that is older than this Snapshot; create the Snapshot again");
+            return SnapshotStep.waiting("VolumeNotFound", "StorageCluster " + name + " has no Volume yet");
         }
         long bytes = pins.stream().mapToLong(Pin::getLogicalBytes).sum();
         status.entries(pins.stream().mapToLong(Pin::getEntries).sum()).restoreSize(new Quantity(Long.toString(bytes)));
@@ -145,7 +152,7 @@ final class ClusterWideSnapshots {
 
     /** Asks the Kubernetes API, because a cache could lack a Volume that was created just before the Snapshot. */
     private static List<Volume> volumesOf(Snapshot snapshot, KubernetesClient kubernetes) {
-        Instant requested = Instant.parse(snapshot.getMetadata().getCreationTimestamp());
+
         return kubernetes
                 .resources(Volume.class)
                 .inNamespace(snapshot.getMetadata().getNamespace())
@@ -155,8 +162,6 @@ final class ClusterWideSnapshots {
                 .filter(volume ->
                         volume.getSpec().clusterRef().equals(snapshot.getSpec().clusterRef()))
                 .filter(volume -> !volume.isMarkedForDeletion())
-                .filter(volume -> !Instant.parse(volume.getMetadata().getCreationTimestamp())
-                        .isAfter(requested))
                 .toList();
     }
 }

@@ -11,6 +11,7 @@ import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.SnapshotSchedule;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.crds.VolumeStatusBuilder;
+import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Names;
 import java.net.HttpURLConnection;
@@ -19,6 +20,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -27,6 +29,9 @@ import java.util.function.Consumer;
 final class ScheduledSnapshots {
     private static final DateTimeFormatter NAME_SUFFIX =
             DateTimeFormatter.ofPattern("yyyyMMdd-HHmm").withZone(ZoneOffset.UTC);
+
+    /** Annotation of a scheduled snapshot: "true" if the cluster's schedule created it. That schedule deletes no others. */
+    private static final String BY_CLUSTER = "moorage.io/scheduled-by-cluster";
 
     private final KubernetesClient kubernetes;
     private final Consumer<Snapshot> release;
@@ -73,9 +78,14 @@ final class ScheduledSnapshots {
         boolean running = volume.getStatus() != null && volume.getStatus().nextSnapshotTime() != null;
         Instant since =
                 running ? Instant.parse(volume.getStatus().nextSnapshotTime()).minusSeconds(1) : now;
+        List<Snapshot> managed = scheduled.stream()
+                .filter(snapshot -> volume.getSpec().snapshots() != null
+                        || Boolean.parseBoolean(
+                                CustomResources.annotations(snapshot).get(BY_CLUSTER)))
+                .toList();
         SnapshotPlan plan;
         try {
-            plan = SnapshotPlan.of(schedule.get(), since, scheduled, now);
+            plan = SnapshotPlan.of(schedule.get(), since, managed, now);
         } catch (IllegalArgumentException e) {
             events.warning(volume, "InvalidSchedule", fieldOf(volume) + ": " + e.getMessage());
             return ScheduleResult.nothingDue(status);
@@ -126,7 +136,11 @@ final class ScheduledSnapshots {
                 .withName(name + "-" + NAME_SUFFIX.format(due))
                 .withNamespace(volume.getMetadata().getNamespace())
                 .withLabels(Map.of(SnapshotPlan.SCHEDULE_LABEL, name, Names.MANAGED_BY, Names.OPERATOR))
-                .withAnnotations(Map.of(SnapshotPlan.DUE_ANNOTATION, due.toString()))
+                .withAnnotations(Map.of(
+                        SnapshotPlan.DUE_ANNOTATION,
+                        due.toString(),
+                        BY_CLUSTER,
+                        Boolean.toString(volume.getSpec().snapshots() == null)))
                 .build());
         snapshot.setSpec(new SnapshotSpec(new Reference(name), null, null));
         try {

@@ -14,6 +14,7 @@ import io.moorage.crds.Moorage;
 import io.moorage.crds.RetentionBuilder;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.SnapshotScheduleBuilder;
+import io.moorage.crds.SnapshotStatusBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatus.GroupMember;
@@ -388,6 +389,28 @@ class VolumeReconcilerTest {
                 .schedule("@daily")
                 .keep(RetentionBuilder.builder().last(1).build());
         ready("v", spec -> {});
+        for (int i = 0; i < 2; i++) {
+            Snapshot former = new Snapshot();
+            former.setMetadata(new ObjectMetaBuilder()
+                    .withName("former-" + i)
+                    .addToLabels(SnapshotPlan.SCHEDULE_LABEL, "v")
+                    .addToAnnotations(
+                            SnapshotPlan.DUE_ANNOTATION,
+                            Instant.ofEpochSecond(i).toString())
+                    .build());
+            former.setSpec(new Snapshot.SnapshotSpec(new Reference("v"), null, null));
+            kubernetes.create(former);
+            kubernetes
+                    .client()
+                    .resource(kubernetes.get(Snapshot.class, "former-" + i))
+                    .editStatus(present -> {
+                        present.setStatus(SnapshotStatusBuilder.builder()
+                                .readyToUse(true)
+                                .version(1L)
+                                .build());
+                        return present;
+                    });
+        }
         kubernetes.client().resource(kubernetes.get(StorageCluster.class, "c")).edit(cluster -> {
             cluster.setSpec(StorageClusterSpecBuilder.builder(cluster.getSpec())
                     .snapshots(daily.build())
@@ -398,7 +421,7 @@ class VolumeReconcilerTest {
         ahead = Duration.ofDays(1);
         edit("v", spec -> spec.maxEntries(7L));
         await().atMost(PATIENCE).until(() -> get("v").getStatus().lastSnapshotTime() != null);
-        assertThat(snapshots()).hasSize(1);
+        assertThat(snapshots()).as("those of the former schedule stay").hasSize(3);
         edit("v", spec -> spec.snapshots(daily.suspend(true).build()));
         await().atMost(PATIENCE).until(() -> get("v").getStatus().nextSnapshotTime() == null);
     }
