@@ -14,11 +14,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Measures the CPU time of cloning a million entries in one store on RocksDB. It is not part of the test suite: run it with
+ * Measures the CPU time of cloning 200,000 entries in one store on RocksDB. It is not part of the test suite: run it with
  * {@code -Dtest=CloneBench}.
  */
 class CloneBench {
-    private static final int ENTRIES = 1_000_000;
+    private static final int ENTRIES = 200_000;
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
