@@ -193,7 +193,7 @@ public final class VolumeSites implements AutoCloseable {
     /** Like {@link #pause}, and adds the reason to the status of a replicated volume. */
     public VolumeStatus suspend(Volume resource, VolumeStatus status, Explanation why) {
         pause(resource);
-        return status.replication() == null
+        return refreshInterval(status).isEmpty()
                 ? status
                 : publish(resource, new ReplicationReport(resource, status).failed(why));
     }
