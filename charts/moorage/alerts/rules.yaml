@@ -175,7 +175,7 @@ groups:
           runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragebackupoverdue
           summary: >-
             ScheduledBackup {{ $labels.namespace }}/{{ $labels.schedule }} has made no complete backup for {{ $value | humanizeDuration }}.
-          description: What was written since would be lost with the cluster.
+          description: Losing the cluster now would lose all writes after the last backup.
       - alert: MoorageBackupDegraded
         expr: max by (namespace, schedule) (moorage_backup_degraded) == 1
         for: 30m
@@ -195,7 +195,7 @@ groups:
           runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereplicationbehind
           summary: >-
             The copy of Volume {{ $labels.namespace }}/{{ $labels.volume }} at its second site is {{ $value | humanizeDuration }} old.
-          description: What was written since would be lost with the primary.
+          description: Losing the primary now would lose all writes after the last checkpoint.
       - alert: MoorageReplicationUnhealthy
         expr: max by (namespace, volume) (moorage_replication_healthy) == 0
         for: 30m

@@ -52,7 +52,7 @@ public final class BucketMirror implements ReplicationTarget {
 
     @Override
     public ReplicationState greet(ReplicationState sender) throws IOException {
-        // Whoever can write to the bucket must not be able to fence the volume.
+        // Ignores epoch and role: a user with write access to the bucket could forge them to fence the volume.
         return readMarker().toBuilder()
                 .clearEpoch()
                 .setRole(SiteRole.SITE_ROLE_STANDBY)

@@ -37,7 +37,7 @@ final class MirroredObjects {
                 && !UNPORTABLE.matcher(key).find();
     }
 
-    /** Refuses objects with server-side encryption too: the store would serve their ciphertext as if it were the content. */
+    /** Whether an entry fits the limits of S3 and has no server-side encryption, which the target could not decrypt. */
     static boolean canStore(Entry entry) {
         Map<String, String> headers = headers(entry);
         return isPortable(entry.getKey())

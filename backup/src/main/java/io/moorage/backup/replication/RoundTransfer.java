@@ -52,7 +52,7 @@ final class RoundTransfer {
         this.round = session.getIncoming().toBuilder();
     }
 
-    /** Leaves out directories without a marker, and keys with a lease: at the other site, nobody would release such a lock. */
+    /** Leaves out directories without a marker, and keys with a lease: leases are not replicated, so these keys would never expire. */
     static boolean isReplicated(Entry entry) {
         return entry.getVersion() != 0 && entry.getLeaseId() == 0;
     }

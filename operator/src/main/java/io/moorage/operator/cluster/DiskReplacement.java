@@ -62,7 +62,9 @@ record DiskReplacement(PersistentVolumeClaim claim, Pod pod, String message) {
 
     /** A node without an id has never answered, so its disk may hold groups that the operator does not know. */
     private static boolean wasEmptied(NodeStatus node, StorageCluster cluster, ClusterSnapshot snapshot) {
-        return MachineDrains.deleteDisks(cluster) && node.id() != null && MachineDrains.isUnused(node.name(), snapshot);
+        return MachineDrains.deletesDisks(cluster)
+                && node.id() != null
+                && MachineDrains.isUnused(node.name(), snapshot);
     }
 
     private static Optional<DiskReplacement> of(

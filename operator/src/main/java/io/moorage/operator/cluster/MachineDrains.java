@@ -35,13 +35,13 @@ final class MachineDrains {
 
     private MachineDrains() {}
 
-    static boolean deleteDisks(StorageCluster cluster) {
+    static boolean deletesDisks(StorageCluster cluster) {
         return cluster.getSpec().storage().whenMachineDrained() == DeletionPolicy.DELETE;
     }
 
     /** Returns the names of the storage nodes that must be emptied because their machines are cordoned. */
     static Set<String> nodesToEmpty(StorageCluster cluster, List<Pod> nodePods, KubernetesClient kubernetes) {
-        if (!deleteDisks(cluster)) {
+        if (!deletesDisks(cluster)) {
             return Set.of();
         }
         try {
@@ -73,7 +73,7 @@ final class MachineDrains {
      */
     static Evictions evictions(
             StorageCluster cluster, ClusterSnapshot snapshot, Set<String> draining, boolean canLoseNode) {
-        if (!deleteDisks(cluster)) {
+        if (!deletesDisks(cluster)) {
             return new Evictions(canLoseNode, List.of());
         }
         return new Evictions(

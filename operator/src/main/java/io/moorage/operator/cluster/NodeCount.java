@@ -65,7 +65,7 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
         List<NodeReport> removed = nodes.subList(staying.size(), nodes.size());
         long bytesToMove = removed.stream()
                 .flatMap(node -> node.replicas().stream())
-                // The successor of such a replica takes its space already.
+                // Skips groups with a surplus member: the new replica is already using space on a remaining node.
                 .filter(replica -> snapshot.group(GroupId.of(replica.getGroupId()))
                         .filter(group -> group.members().size() > replicas(cluster, group))
                         .isEmpty())

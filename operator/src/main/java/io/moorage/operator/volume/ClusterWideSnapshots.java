@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 
 /**
@@ -41,13 +42,17 @@ final class ClusterWideSnapshots {
     }
 
     /** Pins the volumes unless the snapshot is complete, and writes their totals to the status. */
-    SnapshotStep step(Snapshot snapshot, SnapshotStatusBuilder status, KubernetesClient kubernetes) {
+    SnapshotStep step(
+            Snapshot snapshot,
+            SnapshotStatusBuilder status,
+            Function<String, Optional<StorageCluster>> clusters,
+            KubernetesClient kubernetes) {
         if (Boolean.TRUE.equals(status.readyToUse())) {
             return SnapshotStep.ready(Optional.empty());
         }
         String name = snapshot.getSpec().clusterRef().name();
         status.cluster(name);
-        StorageCluster cluster = findCluster(snapshot, kubernetes);
+        StorageCluster cluster = clusters.apply(name).orElse(null);
         if (cluster == null) {
             return SnapshotStep.waiting(
                     "ClusterNotFound", "StorageCluster " + name + " does not exist; check spec.clusterRef.name");
@@ -102,8 +107,9 @@ final class ClusterWideSnapshots {
     }
 
     /** Releases the pins of an expired Snapshot. {@link DeletedVolumes} later releases those that cannot be reached now. */
-    void release(Snapshot snapshot, KubernetesClient kubernetes) {
-        StorageCluster cluster = findCluster(snapshot, kubernetes);
+    void release(Snapshot snapshot, Function<String, Optional<StorageCluster>> clusters, KubernetesClient kubernetes) {
+        StorageCluster cluster =
+                clusters.apply(snapshot.getSpec().clusterRef().name()).orElse(null);
         if (cluster != null && !CustomResources.isPaused(cluster)) {
             forEachVolume(
                     snapshot,
@@ -112,14 +118,6 @@ final class ClusterWideSnapshots {
                     (group, volume) ->
                             catalogs.operations(cluster).release(group, volume, SnapshotLifecycle.pinName(snapshot)));
         }
-    }
-
-    private static StorageCluster findCluster(Snapshot snapshot, KubernetesClient kubernetes) {
-        return kubernetes
-                .resources(StorageCluster.class)
-                .inNamespace(snapshot.getMetadata().getNamespace())
-                .withName(snapshot.getSpec().clusterRef().name())
-                .get();
     }
 
     /** Calls an action with the group and id of each volume of a snapshot. Returns a message for each volume that failed. */

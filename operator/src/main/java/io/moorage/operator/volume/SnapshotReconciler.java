@@ -111,7 +111,8 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
             SnapshotStatusBuilder status = snapshot.getStatus() == null
                     ? SnapshotStatusBuilder.builder()
                     : SnapshotStatusBuilder.builder(snapshot.getStatus());
-            SnapshotLifecycle.SnapshotStep step = clusterWide.step(snapshot, status, context.getClient());
+            SnapshotLifecycle.SnapshotStep step = clusterWide.step(
+                    snapshot, status, name -> findCluster(snapshot, name, context), context.getClient());
             return write(snapshot, step, step.status(snapshot, status, step.ready(), now), false, now);
         }
         SnapshotLifecycle.SnapshotStep step = lifecycle.step(
@@ -174,7 +175,7 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
             Snapshot snapshot, Context<Snapshot> context, String reason, String message) {
         events.normal(snapshot, reason, message);
         if (isClusterWide(snapshot)) {
-            clusterWide.release(snapshot, context.getClient());
+            clusterWide.release(snapshot, name -> findCluster(snapshot, name, context), context.getClient());
         } else {
             lifecycle.release(snapshot, name -> findCluster(snapshot, name, context));
         }
