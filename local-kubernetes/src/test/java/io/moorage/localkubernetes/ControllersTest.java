@@ -105,7 +105,7 @@ class ControllersTest {
         client.resource(Serialization.unmarshal(STATEFUL_SET, StatefulSet.class))
                 .create();
         var set = client.apps().statefulSets().inNamespace("default").withName("s");
-        await().until(() -> Integer.valueOf(2).equals(set.get().getStatus().getReadyReplicas()));
+        await().untilAsserted(() -> assertThat(set.get()).hasFieldOrPropertyWithValue("status.readyReplicas", 2));
         assertThat(pods()).containsExactly("s-0", "s-1");
         set.scale(1);
         await().until(() -> pods().equals(List.of("s-0")));
@@ -118,8 +118,8 @@ class ControllersTest {
     void deploymentReplacesPodsOfAnOldTemplate() {
         client.resource(Serialization.unmarshal(DEPLOYMENT, Deployment.class)).create();
         var deployment = client.apps().deployments().inNamespace("default").withName("d");
-        await().until(() ->
-                Integer.valueOf(2).equals(deployment.get().getStatus().getReadyReplicas()));
+        await().untilAsserted(
+                        () -> assertThat(deployment.get()).hasFieldOrPropertyWithValue("status.readyReplicas", 2));
         deployment.edit(live -> {
             live.getSpec().getTemplate().getSpec().getContainers().get(0).setImage("2");
             return live;
