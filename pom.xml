@@ -42,6 +42,7 @@
     <azure-blob.version>12.35.0</azure-blob.version>
     <!-- One that is built with the same minor version of azure-core. -->
     <azure-http.version>1.1.4</azure-http.version>
+    <lz4.version>1.13.0</lz4.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <bucket4j.version>8.19.0</bucket4j.version>
@@ -358,6 +359,11 @@
         <groupId>com.azure</groupId>
         <artifactId>azure-core-http-jdk-httpclient</artifactId>
         <version>${azure-http.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

@@ -144,13 +144,37 @@ spec:
                 - message: "cannot be changed: make a Volume in the other cluster and copy the data"
                   rule: self == oldSelf
               compression:
-                default: None
-                description: "Compression of the data. A change applies to data that is written afterwards. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported. Defaults to None."
+                default: Lz4
+                description: "Compression of files above 64 KiB. Data that does not shrink is stored as it is. After a change, existing data is rewritten at the pace of spec.rebalancing of the StorageCluster. Smaller files and keys are always compressed. Defaults to Lz4."
                 enum:
                 - Lz4
                 - None
                 - Zstd
                 type: string
+              compressionOptions:
+                description: "Level of the compression, and files that it leaves out."
+                properties:
+                  excludedMediaTypes:
+                    description: "New files of these media types are not compressed, such as application/zip or video/*. At most 32 items."
+                    items:
+                      type: string
+                    maxItems: 32
+                    type: array
+                  level:
+                    description: "Level of Zstd. Higher levels save more space, and make writes much slower. If omitted, 1. From 1 to 19."
+                    maximum: 19
+                    minimum: 1
+                    type: integer
+                  minSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: "Files that are smaller are not compressed. Must be a quantity from 64Ki to 4Mi, such as 1Mi."
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: "must be a quantity from 64Ki to 4Mi, such as 1Mi"
+                      rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('64Ki')) >= 0 && quantity(string(self)).compareTo(quantity('4Mi')) <= 0
+                type: object
               consistency:
                 default: Quorum
                 description: "Consistency of requests that do not choose another one. Writes always wait for a majority. Strong: reads are linearizable, because the leader asks a majority whether it still leads. Quorum: the leader answers at once; if it was cut off, it may show data that is up to two seconds old. Eventual: any replica answers, and may be behind. Defaults to Quorum."
@@ -217,7 +241,7 @@ spec:
                 type: array
               deduplication:
                 default: false
-                description: "Whether equal pieces of data are stored only once. A change applies to data that is written afterwards. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported. Defaults to false."
+                description: "Whether equal pieces of data are stored only once. When it is turned on, existing files above 64 KiB are rewritten. Defaults to false."
                 type: boolean
               deletionPolicy:
                 default: Retain
@@ -518,17 +542,23 @@ spec:
                 description: What only the S3 API knows about the volume.
                 properties:
                   encryption:
-                    description: "Encrypts objects whose requests do not ask for it (SSE-S3). Needs a key of the cluster. If omitted, they are not encrypted."
+                    description: "Encrypts objects whose requests do not ask for it (SSE-S3, SSE-KMS). Needs a key of the cluster, unless the volume is encrypted."
                     properties:
                       algorithm:
                         description: Algorithm.
                         enum:
                         - AES256
+                        - aws:kms
                         type: string
                       bucketKeyEnabled:
                         default: false
-                        description: "Returned to S3 clients. Has no effect, because it concerns key services only. Defaults to false."
+                        description: "Returned to S3 clients. Has no effect, because no request calls a key service. Defaults to false."
                         type: boolean
+                      keyId:
+                        description: "For aws:kms: name of a key of the cluster. If omitted, the key of an encrypted volume, or else the first key of the cluster."
+                        maxLength: 2048
+                        minLength: 1
+                        type: string
                     required:
                     - algorithm
                     type: object
@@ -810,6 +840,9 @@ spec:
                 type: string
               observedGeneration:
                 description: metadata.generation of the spec that the operator processed last.
+                type: integer
+              outdatedExtents:
+                description: "Number of extents that have yet to be rewritten after a change of compression, deduplication or key. Absent if there are none."
                 type: integer
               readyReplicas:
                 description: Number of replicas in state Ready.
@@ -1030,13 +1063,37 @@ spec:
                 - message: "cannot be changed: make a Volume in the other cluster and copy the data"
                   rule: self == oldSelf
               compression:
-                default: None
-                description: "Compression of the data. A change applies to data that is written afterwards. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported. Defaults to None."
+                default: Lz4
+                description: "Compression of files above 64 KiB. Data that does not shrink is stored as it is. After a change, existing data is rewritten at the pace of spec.rebalancing of the StorageCluster. Smaller files and keys are always compressed. Defaults to Lz4."
                 enum:
                 - Lz4
                 - None
                 - Zstd
                 type: string
+              compressionOptions:
+                description: "Level of the compression, and files that it leaves out."
+                properties:
+                  excludedMediaTypes:
+                    description: "New files of these media types are not compressed, such as application/zip or video/*. At most 32 items."
+                    items:
+                      type: string
+                    maxItems: 32
+                    type: array
+                  level:
+                    description: "Level of Zstd. Higher levels save more space, and make writes much slower. If omitted, 1. From 1 to 19."
+                    maximum: 19
+                    minimum: 1
+                    type: integer
+                  minSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: "Files that are smaller are not compressed. Must be a quantity from 64Ki to 4Mi, such as 1Mi."
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: "must be a quantity from 64Ki to 4Mi, such as 1Mi"
+                      rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('64Ki')) >= 0 && quantity(string(self)).compareTo(quantity('4Mi')) <= 0
+                type: object
               consistency:
                 default: Quorum
                 description: "Consistency of requests that do not choose another one. Writes always wait for a majority. Strong: reads are linearizable, because the leader asks a majority whether it still leads. Quorum: the leader answers at once; if it was cut off, it may show data that is up to two seconds old. Eventual: any replica answers, and may be behind. Defaults to Quorum."
@@ -1103,7 +1160,7 @@ spec:
                 type: array
               deduplication:
                 default: false
-                description: "Whether equal pieces of data are stored only once. A change applies to data that is written afterwards. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported. Defaults to false."
+                description: "Whether equal pieces of data are stored only once. When it is turned on, existing files above 64 KiB are rewritten. Defaults to false."
                 type: boolean
               deletionPolicy:
                 default: Retain
@@ -1404,17 +1461,23 @@ spec:
                 description: What only the S3 API knows about the volume.
                 properties:
                   encryption:
-                    description: "Encrypts objects whose requests do not ask for it (SSE-S3). Needs a key of the cluster. If omitted, they are not encrypted."
+                    description: "Encrypts objects whose requests do not ask for it (SSE-S3, SSE-KMS). Needs a key of the cluster, unless the volume is encrypted."
                     properties:
                       algorithm:
                         description: Algorithm.
                         enum:
                         - AES256
+                        - aws:kms
                         type: string
                       bucketKeyEnabled:
                         default: false
-                        description: "Returned to S3 clients. Has no effect, because it concerns key services only. Defaults to false."
+                        description: "Returned to S3 clients. Has no effect, because no request calls a key service. Defaults to false."
                         type: boolean
+                      keyId:
+                        description: "For aws:kms: name of a key of the cluster. If omitted, the key of an encrypted volume, or else the first key of the cluster."
+                        maxLength: 2048
+                        minLength: 1
+                        type: string
                     required:
                     - algorithm
                     type: object
@@ -1696,6 +1759,9 @@ spec:
                 type: string
               observedGeneration:
                 description: metadata.generation of the spec that the operator processed last.
+                type: integer
+              outdatedExtents:
+                description: "Number of extents that have yet to be rewritten after a change of compression, deduplication or key. Absent if there are none."
                 type: integer
               readyReplicas:
                 description: Number of replicas in state Ready.

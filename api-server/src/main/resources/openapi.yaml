@@ -594,6 +594,8 @@ components:
             at: {type: string, description: 'A moment of the history window, such as 2026-12-17T10:00Z or -15m'}
         quota: {$ref: '#/components/schemas/Quota'}
         consistency: {enum: [strong, quorum, eventual]}
+        compression: {enum: [none, lz4, zstd], description: 'If omitted, lz4 for a new volume, else unchanged'}
+        deduplication: {type: boolean}
         labels: {type: object, additionalProperties: {type: string}}
     VolumeChange:
       type: object
@@ -603,6 +605,8 @@ components:
         changes: {$ref: '#/components/schemas/ChangeRetention'}
         quota: {$ref: '#/components/schemas/Quota'}
         consistency: {enum: [strong, quorum, eventual]}
+        compression: {enum: [none, lz4, zstd], description: 'If omitted, lz4 for a new volume, else unchanged'}
+        deduplication: {type: boolean}
         labels: {type: object, additionalProperties: {type: string}}
     NewSnapshot:
       type: object
@@ -663,6 +667,8 @@ components:
         group: {type: [string, 'null'], format: uuid, description: null until the volume has been created}
         replicas: {type: integer}
         consistency: {enum: [strong, quorum, eventual]}
+        compression: {enum: [none, lz4, zstd]}
+        deduplication: {type: boolean}
         versioning: {enum: [disabled, enabled, suspended], description: 'Of S3; spec.versioning of the Volume resource'}
         quota: {$ref: '#/components/schemas/Quota'}
         changes: {$ref: '#/components/schemas/ChangeRetention'}

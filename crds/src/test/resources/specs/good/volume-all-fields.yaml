@@ -12,6 +12,7 @@ spec:
   consistency: Strong
   isolation: Dedicated
   compression: Zstd
+  compressionOptions: {level: 3, minSize: 128Ki, excludedMediaTypes: [video/*]}
   deduplication: true
   encryption:
     keySecretRef:
@@ -65,6 +66,6 @@ spec:
     owner: alice
     locationConstraint: eu-central-1
     tags: {team: a}
-    encryption: {algorithm: AES256}
+    encryption: {algorithm: 'aws:kms', keyId: first}
     publicAccessBlock: {blockPublicPolicy: true}
     objectOwnership: BucketOwnerEnforced

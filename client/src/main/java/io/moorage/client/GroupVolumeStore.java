@@ -10,7 +10,9 @@ import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.client.transfer.ContentReader;
 import io.moorage.client.transfer.ContentWriter;
+import io.moorage.client.transfer.ContentWriter.FilePart;
 import io.moorage.client.transfer.ExtentJoiner;
+import io.moorage.client.transfer.StoredReader;
 import io.moorage.client.transfer.UnreadableSearch;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Command;
@@ -94,6 +96,7 @@ record GroupVolumeStore(
         CallOptions effective = effective(call);
         return writer.write(
                 volume,
+                new FilePart(options.contentType(), options.position()),
                 body,
                 length,
                 effective,
@@ -125,6 +128,7 @@ record GroupVolumeStore(
         CountingInputStream counted = new CountingInputStream(body);
         EntryChange change = writer.write(
                 volume,
+                new FilePart(contentType, FilePart.APPENDED),
                 counted,
                 length,
                 effective,
@@ -190,7 +194,11 @@ record GroupVolumeStore(
         Entry opened = entry;
         CallOptions again = asOf;
         return Optional.of(new ContentReader(
-                volume, entry, content, directory, channels, () -> locate(key, opened, version, again), release));
+                entry,
+                content,
+                new StoredReader(volume, entry.getVersion(), directory, channels),
+                () -> locate(key, opened, version, again),
+                release));
     }
 
     /** Pins the earlier state that a call reads if the volume has a history window. Returns the action that releases it. */

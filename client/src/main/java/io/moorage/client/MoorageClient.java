@@ -3,6 +3,7 @@ package io.moorage.client;
 import io.moorage.client.kv.GroupKv;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.LeaseRenewer;
+import io.moorage.client.placement.FormRewrite;
 import io.moorage.client.rpc.ChangeCalls;
 import io.moorage.client.rpc.ClusterAdmin;
 import io.moorage.client.rpc.ExtentCalls;
@@ -11,6 +12,7 @@ import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.client.transfer.ContentWriter;
 import io.moorage.client.transfer.ExtentJoiner;
+import io.moorage.client.transfer.StoredReader;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
@@ -63,9 +65,9 @@ public final class MoorageClient implements AutoCloseable {
         this.directory = new GroupDirectory(admin);
         this.calls = new GroupCalls(channels, directory);
         this.extents = new ExtentCalls(channels, directory);
-        this.writer = new ContentWriter(channels, directory, calls, maxUploads);
-        this.joiner = new ExtentJoiner(writer);
         this.pins = new PinManager(calls);
+        this.writer = new ContentWriter(channels, directory, calls, pins, maxUploads);
+        this.joiner = new ExtentJoiner(writer);
         this.changes = new ChangeCalls(channels, directory);
     }
 
@@ -77,6 +79,14 @@ public final class MoorageClient implements AutoCloseable {
     /** Returns the entries of a volume as keys and values. */
     public Kv kv(VolumeRef volume) {
         return new GroupKv(volume, calls, changes, store(volume), leases);
+    }
+
+    /** Begins to bring the extents of a volume into the form that its state asks for. */
+    public FormRewrite rewrite(GroupId home, Volume state) {
+        VolumeRef volume =
+                new VolumeRef(state.getSpec().getName(), home, state.getId(), Consistency.CONSISTENCY_QUORUM);
+        writer.forgetSettings(volume);
+        return new FormRewrite(this, volume, state, new StoredReader(volume, 0, directory, channels), writer, joiner);
     }
 
     public ClusterAdmin admin() {

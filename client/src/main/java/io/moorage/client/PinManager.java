@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Pins entries while they are read, so that they stay readable when they are replaced or deleted meanwhile. A pin is
  * renewed every 25 s until it is released; if this process dies it expires after 90 s. Thread-safe.
  */
-final class PinManager implements AutoCloseable {
+public final class PinManager implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PinManager.class);
     private static final Duration TTL = Duration.ofSeconds(90);
     private static final Duration RENEWAL = Duration.ofSeconds(25);
@@ -36,7 +36,7 @@ final class PinManager implements AutoCloseable {
     }
 
     /** A pin with the pinned entry, if any. @param release ends it, without waiting for the group */
-    record Pinned(PinResult pin, Runnable release) {}
+    public record Pinned(PinResult pin, Runnable release) {}
 
     /**
      * Pins a version of a key.
@@ -51,9 +51,10 @@ final class PinManager implements AutoCloseable {
     /**
      * Pins an earlier state, so that it outlasts its snapshot or the history window. Needs store format 5.
      *
+     * @param version 0: the present state
      * @throws MoorageException COMPACTED if the state is not retained
      */
-    Pinned pinState(VolumeRef volume, long version, CallOptions options) {
+    public Pinned pinState(VolumeRef volume, long version, CallOptions options) {
         return create(volume, CreatePin.newBuilder().setAsOfVersion(version), false, options.withAsOfVersion(0));
     }
 

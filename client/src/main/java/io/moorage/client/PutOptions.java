@@ -19,6 +19,7 @@ import java.util.function.Supplier;
  * @param attributes called after {@code digests}: what an API front end (S3, REST) stores with an entry, in any order,
  *     with unique names, at most 16 KiB. May throw as well
  * @param lock default instance = none
+ * @param position for a part of an upload: about where it will begin in the whole file, which decides the length of chunks
  */
 public record PutOptions(
         String key,
@@ -27,7 +28,19 @@ public record PutOptions(
         Precondition precondition,
         Supplier<List<Digest>> digests,
         Supplier<List<MetadataItem>> attributes,
-        ObjectLock lock) {
+        ObjectLock lock,
+        long position) {
+    /** For a whole file. */
+    public PutOptions(
+            String key,
+            String contentType,
+            List<MetadataItem> metadata,
+            Precondition precondition,
+            Supplier<List<Digest>> digests,
+            Supplier<List<MetadataItem>> attributes,
+            ObjectLock lock) {
+        this(key, contentType, metadata, precondition, digests, attributes, lock, 0);
+    }
 
     /** Without attributes and lock. */
     public PutOptions(

@@ -235,7 +235,7 @@ public final class BucketTypes {
             Map<String, String> tags,
 
             @JsonPropertyDescription(
-                    "Encrypts objects whose requests do not ask for it (SSE-S3). Needs a key of the cluster. If omitted, they are not encrypted.")
+                    "Encrypts objects whose requests do not ask for it (SSE-S3, SSE-KMS). Needs a key of the cluster, unless the volume is encrypted.")
             DefaultEncryption encryption,
 
             @JsonPropertyDescription("Restricts what spec.policy can allow to everybody.")
@@ -255,7 +255,12 @@ public final class BucketTypes {
     public record DefaultEncryption(
             @JsonPropertyDescription("Algorithm.") @Required EncryptionAlgorithm algorithm,
 
-            @JsonPropertyDescription("Returned to S3 clients. Has no effect, because it concerns key services only.")
+            @JsonPropertyDescription(
+                    "For aws:kms: name of a key of the cluster. If omitted, the key of an encrypted volume, or else the first key of the cluster.")
+            @Size(min = 1, max = 2048)
+            String keyId,
+
+            @JsonPropertyDescription("Returned to S3 clients. Has no effect, because no request calls a key service.")
             @Default("false")
             Boolean bucketKeyEnabled) {
         public DefaultEncryption {
@@ -265,7 +270,9 @@ public final class BucketTypes {
 
     /** Algorithm of {@link DefaultEncryption}. */
     public enum EncryptionAlgorithm {
-        AES256
+        AES256,
+        @JsonProperty("aws:kms")
+        KMS
     }
 
     /** Switches against public access. */

@@ -100,12 +100,15 @@ public record VolumeSpec(
         Isolation isolation,
 
         @JsonPropertyDescription(
-                "Compression of the data. A change applies to data that is written afterwards. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported.")
-        @Default("None")
+                "Compression of files above 64 KiB. Data that does not shrink is stored as it is. After a change, existing data is rewritten at the pace of spec.rebalancing of the StorageCluster. Smaller files and keys are always compressed.")
+        @Default("Lz4")
         Compression compression,
 
+        @JsonPropertyDescription("Level of the compression, and files that it leaves out.")
+        CompressionOptions compressionOptions,
+
         @JsonPropertyDescription(
-                "Whether equal pieces of data are stored only once. A change applies to data that is written afterwards. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported.")
+                "Whether equal pieces of data are stored only once. When it is turned on, existing files above 64 KiB are rewritten.")
         @Default("false")
         Boolean deduplication,
 
@@ -190,7 +193,7 @@ public record VolumeSpec(
         replicas = replicas == null ? 3 : replicas;
         consistency = consistency == null ? Consistency.QUORUM : consistency;
         isolation = isolation == null ? Isolation.SHARED : isolation;
-        compression = compression == null ? Compression.NONE : compression;
+        compression = compression == null ? Compression.LZ4 : compression;
         deduplication = deduplication == null ? false : deduplication;
         versioning = versioning == null ? Versioning.DISABLED : versioning;
         lifecycle = lifecycle == null ? List.of() : List.copyOf(lifecycle);
@@ -219,6 +222,32 @@ public record VolumeSpec(
         /** Has a group of its own. */
         @JsonProperty("Dedicated")
         DEDICATED
+    }
+
+    /** Details of the compression. */
+    @RecordBuilder
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    public record CompressionOptions(
+            @JsonPropertyDescription(
+                    "Level of Zstd. Higher levels save more space, and make writes much slower. If omitted, 1.")
+            @Min(1)
+            @Max(19)
+            Integer level,
+
+            @JsonPropertyDescription("Files that are smaller are not compressed.")
+            @ValidationRule(
+                    value =
+                            "isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('64Ki')) >= 0 && quantity(string(self)).compareTo(quantity('4Mi')) <= 0",
+                    message = "must be a quantity from 64Ki to 4Mi, such as 1Mi")
+            Quantity minSize,
+
+            @JsonPropertyDescription(
+                    "New files of these media types are not compressed, such as application/zip or video/*.")
+            @Size(max = 32)
+            List<String> excludedMediaTypes) {
+        public CompressionOptions {
+            excludedMediaTypes = excludedMediaTypes == null ? List.of() : List.copyOf(excludedMediaTypes);
+        }
     }
 
     /** Compression of data, before it is replicated. */

@@ -44,6 +44,10 @@ public record VolumeStatus(
         @JsonPropertyDescription("usedBytes in a readable form, such as 1.5Gi.")
         String used,
 
+        @JsonPropertyDescription(
+                "Number of extents that have yet to be rewritten after a change of compression, deduplication or key. Absent if there are none.")
+        Long outdatedExtents,
+
         @JsonPropertyDescription("URLs of the volume.") Endpoints endpoints,
 
         @JsonPropertyDescription(

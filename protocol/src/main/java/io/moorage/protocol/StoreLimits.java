@@ -26,6 +26,14 @@ public final class StoreLimits {
     /** Long content has longer extents, so that 5 TiB fit into an entry, also if they are uploaded in 10,000 parts. */
     public static final int MAX_EXTENT_BYTES = 128 << 20;
 
+    /** Encryption adds 16 bytes to each block. */
+    public static final int MAX_ENCODED_EXTENT_BYTES = MAX_EXTENT_BYTES + (1 << 20);
+
+    public static final int CHUNK_HASH_BYTES = 16;
+
+    /** Shorter values are not deduplicated: the records would cost as much as they save. */
+    public static final int MIN_CHUNK_BYTES = 512;
+
     /** Every block of an extent has a checksum. */
     public static final int BLOCK_BYTES = 64 * 1024;
 

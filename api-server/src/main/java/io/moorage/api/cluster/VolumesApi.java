@@ -8,12 +8,15 @@ import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.client.control.ControlPlane;
 import io.moorage.client.control.ControlPlane.CloneOrigin;
+import io.moorage.client.control.ControlPlane.Reduction;
 import io.moorage.client.control.ControlPlane.VolumeChange;
 import io.moorage.client.control.ControlPlane.VolumeRequest;
 import io.moorage.client.control.ControlPlane.VolumeUpdate;
 import io.moorage.client.control.ManagedVolume;
 import io.moorage.protocol.v1.ChangeRetention;
+import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.LoanTotal;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.VersioningState;
@@ -51,7 +54,9 @@ public final class VolumesApi {
             QuotaBody quota,
             String consistency,
             Map<String, String> labels,
-            CloneBody cloneFrom) {}
+            CloneBody cloneFrom,
+            String compression,
+            Boolean deduplication) {}
 
     record CloneBody(String volume, String snapshot, String at) {}
 
@@ -68,8 +73,10 @@ public final class VolumesApi {
             String consistency,
             Map<String, String> labels,
             ChangesBody changes,
-            Long historyWindowSeconds) {
-        /** Sets the missing fields to what a new volume has. Keeps the history window, because closing it discards data. */
+            Long historyWindowSeconds,
+            String compression,
+            Boolean deduplication) {
+        /** Sets the missing fields to what a new volume has. Keeps history window, compression and deduplication: changing them discards or rewrites data. */
         UpdateBody withDefaults() {
             return new UpdateBody(
                     new QuotaBody(
@@ -78,7 +85,9 @@ public final class VolumesApi {
                     consistency == null ? name(Consistency.CONSISTENCY_QUORUM) : consistency,
                     labels == null ? Map.of() : labels,
                     changes == null ? new ChangesBody(null, null) : changes,
-                    historyWindowSeconds);
+                    historyWindowSeconds,
+                    compression,
+                    deduplication);
         }
     }
 
@@ -114,7 +123,8 @@ public final class VolumesApi {
                         consistency(body.consistency()).orElse(Consistency.CONSISTENCY_UNSPECIFIED),
                         body.labels() == null ? Map.of() : body.labels(),
                         owner,
-                        Optional.ofNullable(body.cloneFrom()).map(from -> cloneOrigin(exchange, from))),
+                        Optional.ofNullable(body.cloneFrom()).map(from -> cloneOrigin(exchange, from)),
+                        reduction(body.compression(), body.deduplication())),
                 waitTime(exchange));
         exchange.context().header("Location", "/storage/volumes/" + body.name());
         if (change.complete()) {
@@ -166,7 +176,8 @@ public final class VolumesApi {
                         consistency(body.consistency()),
                         Optional.ofNullable(body.labels()),
                         Optional.ofNullable(body.changes()).map(VolumesApi::retention),
-                        Optional.ofNullable(body.historyWindowSeconds()).map(VolumesApi::historyWindow)),
+                        Optional.ofNullable(body.historyWindowSeconds()).map(VolumesApi::historyWindow),
+                        reduction(body.compression(), body.deduplication())),
                 waitTime(exchange));
         if (change.complete()) {
             exchange.json(200, json(change.volume()));
@@ -227,6 +238,16 @@ public final class VolumesApi {
                 .build();
     }
 
+    private static Reduction reduction(String compression, Boolean deduplication) {
+        Optional<Codec> codec = Optional.ofNullable(compression).map(name -> switch (name.toLowerCase(Locale.ROOT)) {
+            case "none" -> Codec.CODEC_NONE;
+            case "lz4" -> Codec.CODEC_LZ4;
+            case "zstd" -> Codec.CODEC_ZSTD;
+            default -> throw Problem.invalid("compression is '" + name + "'; it must be none, lz4 or zstd");
+        });
+        return new Reduction(codec, Optional.ofNullable(deduplication));
+    }
+
     private static Duration historyWindow(long seconds) {
         if (seconds < 0 || seconds > MAX_HISTORY_WINDOW.toSeconds()) {
             throw Problem.invalid("historyWindowSeconds is " + seconds + "; it must be 0 (no window) to "
@@ -254,6 +275,11 @@ public final class VolumesApi {
                 ordered(
                         "bytes", volume.getSpec().getQuotaBytes(),
                         "entries", volume.getSpec().getQuotaEntries()));
+        FormPolicy form = volume.getSpec().getForm();
+        json.put(
+                "compression",
+                form.getCodec().name().substring("CODEC_".length()).toLowerCase(Locale.ROOT));
+        json.put("deduplication", form.getDeduplicate());
         ChangeRetention changes = volume.getSpec().getChanges();
         json.put(
                 "changes",
@@ -293,6 +319,8 @@ public final class VolumesApi {
                                 .sum(),
                         "extents",
                         usage.getExtents(),
+                        "outdatedExtents",
+                        volume.getOutdatedExtents(),
                         "historyEntries",
                         usage.getHistoryEntries()));
         json.put("status", status(status));

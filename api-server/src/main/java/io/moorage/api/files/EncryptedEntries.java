@@ -21,7 +21,7 @@ public final class EncryptedEntries {
             throw new Problem(
                     409,
                     "encrypted",
-                    "'" + entry.getKey() + "' was encrypted by S3 (SSE-C or SSE-S3); read and write it by S3");
+                    "'" + entry.getKey() + "' was encrypted by S3 (SSE-C, SSE-S3 or SSE-KMS); read and write it by S3");
         }
     }
 }

@@ -20,9 +20,11 @@ import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpec.ChangeFeed;
 import io.moorage.crds.VolumeSpec.CloneSource;
+import io.moorage.crds.VolumeSpec.Compression;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ChangeRetention;
+import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MetadataItem;
@@ -62,6 +64,11 @@ final class VolumeResources {
                 .maxEntries(request.quotaEntries() == 0 ? null : request.quotaEntries())
                 .replicas(request.replicas() == 0 ? replicas : request.replicas())
                 .consistency(consistency(request.consistency()))
+                .compression(request.reduction()
+                        .compression()
+                        .map(VolumeResources::compression)
+                        .orElse(null))
+                .deduplication(request.reduction().deduplication().orElse(null))
                 .cloneFrom(request.cloneFrom().map(VolumeResources::cloneSource).orElse(null))
                 .s3(
                         request.owner().isEmpty()
@@ -110,6 +117,14 @@ final class VolumeResources {
         return quotaBytes(spec) == request.quotaBytes()
                 && quotaEntries(spec) == request.quotaEntries()
                 && spec.consistency() == consistency(request.consistency())
+                && request.reduction()
+                        .compression()
+                        .map(codec -> compression(codec) == spec.compression())
+                        .orElse(true)
+                && request.reduction()
+                        .deduplication()
+                        .map(spec.deduplication()::equals)
+                        .orElse(true)
                 && (request.replicas() == 0 || spec.replicas() == request.replicas())
                 && labels(volume).equals(withToolLabels(volume, request.labels()));
     }
@@ -136,6 +151,15 @@ final class VolumeResources {
                 .map(VolumeResources::consistency)
                 .filter(consistency -> consistency != spec.consistency())
                 .ifPresent(consistency -> patch.set("/spec/consistency", consistency));
+        update.reduction()
+                .compression()
+                .map(VolumeResources::compression)
+                .filter(compression -> compression != spec.compression())
+                .ifPresent(compression -> patch.set("/spec/compression", compression));
+        update.reduction()
+                .deduplication()
+                .filter(wanted -> !wanted.equals(spec.deduplication()))
+                .ifPresent(wanted -> patch.set("/spec/deduplication", wanted));
         update.changes()
                 .filter(changes -> !changes.equals(retention(spec.changes())))
                 .ifPresent(changes -> patch.set("/spec/changes", feed(changes)));
@@ -149,6 +173,10 @@ final class VolumeResources {
                 .filter(labels -> !labels.equals(labels(volume)))
                 .ifPresent(labels -> patch.set("/metadata/labels", labels));
         return patch;
+    }
+
+    private static Compression compression(Codec codec) {
+        return Compression.valueOf(codec.name().substring("CODEC_".length()));
     }
 
     /** Converts the retention of the change feed. */
@@ -375,6 +403,10 @@ final class VolumeResources {
                 // The cache may be older than the last step of a clone.
                 .filter(cached -> !cached.hasCloning())
                 .orElseGet(() -> fromStatus(resource));
+        spec.getFormBuilder()
+                .setCodec(Codec.valueOf(
+                        "CODEC_" + resource.getSpec().compression().name()))
+                .setDeduplicate(resource.getSpec().deduplication());
         spec.setHistoryWindowMs(known.getSpec().getHistoryWindowMs());
         return known.toBuilder().setSpec(spec).build();
     }

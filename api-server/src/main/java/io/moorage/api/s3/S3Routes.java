@@ -384,6 +384,9 @@ final class S3Routes {
             if (route.permission() != null) {
                 authorization.check(exchange, bucket, route.permission());
             }
+            if (route.level() == OBJECT) {
+                bucket.defaultEncryption().responseHeaders(exchange.headers()).forEach(exchange::setHeader);
+            }
         }
         route.handler().handle(exchange, bucket == null ? null : bucket.with(options(exchange)));
     }

@@ -33,6 +33,7 @@ import picocli.CommandLine.Parameters;
             VolumeCommands.Ls.class,
             VolumeCommands.Show.class,
             VolumeCommands.Update.class,
+            AnalyzeCommand.class,
             VolumeCommands.Unreadable.class,
             VolumeCommands.Rm.class
         })
@@ -84,6 +85,15 @@ public final class VolumeCommands extends CliCommand.Group {
                 description = "consistency of reads: strong, quorum or eventual")
         private String consistency;
 
+        @Option(
+                names = "--compression",
+                paramLabel = "CODEC",
+                description = "none, lz4 (the default of new volumes) or zstd")
+        private String compression;
+
+        @Option(names = "--deduplication", negatable = true, description = "store equal pieces of data only once")
+        private Boolean deduplication;
+
         @Option(names = "--label", paramLabel = "NAME=VALUE", description = "label; can be repeated")
         private Map<String, String> labels;
 
@@ -101,6 +111,12 @@ public final class VolumeCommands extends CliCommand.Group {
             }
             if (consistency != null) {
                 json.put("consistency", consistency);
+            }
+            if (compression != null) {
+                json.put("compression", compression);
+            }
+            if (deduplication != null) {
+                json.put("deduplication", deduplication);
             }
             if (labels != null) {
                 json.put("labels", labels);
@@ -221,8 +237,15 @@ public final class VolumeCommands extends CliCommand.Group {
                     .row("quota", quota(volume.path("quota")))
                     .row("consistency", volume.path("consistency").asText())
                     .row("versioning", volume.path("versioning").asText())
+                    .row("compression", volume.path("compression").asText())
+                    .row("deduplication", volume.path("deduplication").asBoolean() ? "on" : "off")
                     .row("created", volume.path("createdAt").asText())
                     .row("group", volume.path("group").asText());
+            if (usage.path("outdatedExtents").asLong() > 0) {
+                table.row(
+                        "rewriting",
+                        usage.path("outdatedExtents") + " of " + usage.path("extents") + " extents are left");
+            }
             if (usage.path("borrowedBytes").asLong() > 0) {
                 table.row(
                         "borrowed", ByteSize.format(usage.path("borrowedBytes").asLong()) + ", stored by its source");
@@ -245,10 +268,7 @@ public final class VolumeCommands extends CliCommand.Group {
         }
     }
 
-    @Command(
-            name = "set",
-            description =
-                    "Changes the quota, consistency, history window or labels of a volume. New labels replace all present ones.")
+    @Command(name = "set", description = "Changes the settings of a volume. New labels replace all present ones.")
     static final class Update extends CliCommand {
         @Mixin
         private Settings settings;
@@ -271,7 +291,7 @@ public final class VolumeCommands extends CliCommand.Group {
             }
             if (changes.isEmpty()) {
                 throw Failure.usage(
-                        "nothing to change: give --quota, --quota-entries, --consistency, --history-window or --label");
+                        "nothing to change: give --quota, --quota-entries, --consistency, --compression, --deduplication, --history-window or --label");
             }
             Answer<JsonNode> answer =
                     session.client().exchange(ApiRequest.of("PATCH", path(name)).json(changes));

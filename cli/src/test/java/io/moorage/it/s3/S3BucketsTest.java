@@ -204,7 +204,7 @@ class S3BucketsTest {
                         b.bucket("settings").websiteConfiguration(w -> w.indexDocument(i -> i.suffix("index.html")))))
                 .matches(error("NotImplemented", 501));
         assertThatThrownBy(() -> s3.putObject(
-                        b -> b.bucket("settings").key("e").serverSideEncryption("aws:kms"),
+                        b -> b.bucket("settings").key("e").serverSideEncryption("aws:kms:dsse"),
                         RequestBody.fromString("x")))
                 .matches(error("NotImplemented", 501));
         s3.putPublicAccessBlock(

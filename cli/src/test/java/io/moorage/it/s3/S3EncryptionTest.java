@@ -284,7 +284,7 @@ class S3EncryptionTest {
                 .matches(error("NotImplemented", 501));
         assertThatThrownBy(() -> s3.putBucketEncryption(b -> b.bucket("encrypted")
                         .serverSideEncryptionConfiguration(c -> c.rules(r -> r.applyServerSideEncryptionByDefault(
-                                d -> d.sseAlgorithm(ServerSideEncryption.AWS_KMS))))))
+                                d -> d.sseAlgorithm(ServerSideEncryption.AWS_KMS_DSSE))))))
                 .matches(error("NotImplemented", 501));
         s3.deleteBucketEncryption(b -> b.bucket("encrypted"));
         s3.putObject(b -> b.bucket("encrypted").key("plain"), RequestBody.fromString("p"));
@@ -292,6 +292,37 @@ class S3EncryptionTest {
                 .isNull();
         assertThat(s3.getObjectAsBytes(b -> b.bucket("encrypted").key("x")).asByteArray())
                 .isEqualTo(data);
+    }
+
+    @Test
+    void keyIdsNameKeysOfTheCluster() {
+        s3.createBucket(b -> b.bucket("kms"));
+        String arn = "arn:aws:kms:us-east-1:111122223333:key/first";
+        s3.putBucketEncryption(b -> b.bucket("kms")
+                .serverSideEncryptionConfiguration(c -> c.rules(r -> r.bucketKeyEnabled(true)
+                        .applyServerSideEncryptionByDefault(d ->
+                                d.sseAlgorithm(ServerSideEncryption.AWS_KMS).kmsMasterKeyID(arn)))));
+        assertThat(s3.getBucketEncryption(b -> b.bucket("kms"))
+                        .serverSideEncryptionConfiguration()
+                        .rules()
+                        .get(0)
+                        .applyServerSideEncryptionByDefault()
+                        .kmsMasterKeyID())
+                .isEqualTo(arn);
+        byte[] data = content(100_000);
+        s3.putObject(b -> b.bucket("kms").key("x").bucketKeyEnabled(true), RequestBody.fromBytes(data));
+        assertThat(s3.getObjectAsBytes(b -> b.bucket("kms").key("x"))).satisfies(got -> {
+            assertThat(got.asByteArray()).isEqualTo(data);
+            assertThat(got.response().serverSideEncryption()).isEqualTo(ServerSideEncryption.AWS_KMS);
+            assertThat(got.response().ssekmsKeyId()).isEqualTo("first");
+        });
+        assertThatThrownBy(() -> s3.putObject(
+                        b -> b.bucket("kms")
+                                .key("y")
+                                .serverSideEncryption(ServerSideEncryption.AWS_KMS)
+                                .ssekmsKeyId("other"),
+                        RequestBody.fromString("y")))
+                .matches(error("KMS.NotFoundException", 400));
     }
 
     private static PutObjectResponse put(String key, byte[] data, Key with) {

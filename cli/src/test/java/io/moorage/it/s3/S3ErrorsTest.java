@@ -85,7 +85,7 @@ class S3ErrorsTest {
                 "x-amz-acl: public-read                               | 400 AccessControlListNotSupported",
                 "x-amz-grant-read: id=1                               | 400 AccessControlListNotSupported",
                 "x-amz-server-side-encryption: AES128                 | 400 InvalidEncryptionAlgorithmError",
-                "x-amz-server-side-encryption: aws:kms                | 501 NotImplemented",
+                "x-amz-server-side-encryption: aws:kms:dsse           | 501 NotImplemented",
                 "x-amz-server-side-encryption-customer-key: AAAA      | 400 InvalidArgument",
                 "x-amz-object-lock-legal-hold: ON                     | 400 InvalidRequest",
                 "x-amz-object-lock-mode: GOVERNANCE                   | 400 InvalidArgument",

@@ -4,6 +4,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.v1.ChangeRetention;
+import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
@@ -40,7 +41,8 @@ public interface ControlPlane extends AutoCloseable {
             Consistency consistency,
             Map<String, String> labels,
             String owner,
-            Optional<CloneOrigin> cloneFrom) {
+            Optional<CloneOrigin> cloneFrom,
+            Reduction reduction) {
         /** A volume that is no clone. */
         public VolumeRequest(
                 String name,
@@ -50,7 +52,16 @@ public interface ControlPlane extends AutoCloseable {
                 Consistency consistency,
                 Map<String, String> labels,
                 String owner) {
-            this(name, replicas, quotaBytes, quotaEntries, consistency, labels, owner, Optional.empty());
+            this(
+                    name,
+                    replicas,
+                    quotaBytes,
+                    quotaEntries,
+                    consistency,
+                    labels,
+                    owner,
+                    Optional.empty(),
+                    new Reduction(Optional.empty(), Optional.empty()));
         }
     }
 
@@ -64,7 +75,11 @@ public interface ControlPlane extends AutoCloseable {
             Optional<Consistency> consistency,
             Optional<Map<String, String>> labels,
             Optional<ChangeRetention> changes,
-            Optional<Duration> historyWindow) {}
+            Optional<Duration> historyWindow,
+            Reduction reduction) {}
+
+    /** How a volume saves space; empty fields keep their present or default value. */
+    record Reduction(Optional<Codec> compression, Optional<Boolean> deduplication) {}
 
     /**
      * Progress of a change.

@@ -108,6 +108,30 @@ public final class Relocation {
                 .getVolumesList();
     }
 
+    /** Waits until every member of the target group has good copies. */
+    static void awaitCopies(ExtentCalls extents, GroupSnapshot to, Volume volume, List<Extent> copies)
+            throws InterruptedException {
+        for (Member member : to.members()) {
+            int left = copies.size() + 1;
+            long progressNanos = System.nanoTime();
+            while (left > 0) {
+                int missing = extents.missing(member, to.id().toBytes(), volume.getOwnerId(), copies)
+                        .size();
+                if (missing < left) {
+                    left = missing;
+                    progressNanos = System.nanoTime();
+                } else if (System.nanoTime() - progressNanos > STALL_TIMEOUT.toNanos()) {
+                    throw new MoorageException(
+                            ErrorCode.ERROR_CODE_UNAVAILABLE,
+                            member.getNodeId() + " does not copy " + missing + " extents of volume '"
+                                    + volume.getSpec().getName() + "' into group " + to.id());
+                } else {
+                    TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL.toMillis());
+                }
+            }
+        }
+    }
+
     /** Moves extents of one volume. */
     private final class VolumeMove {
         private final ClusterSnapshot cluster;
@@ -211,7 +235,7 @@ public final class Relocation {
                                 .setHoldExtents(hold.setSource(source))
                                 .build(),
                         CallOptions.DEFAULT);
-                awaitCopies(copies);
+                awaitCopies(extents, to, volume, copies);
                 isSwapping = true;
                 calls.submit(
                         home,
@@ -232,29 +256,6 @@ public final class Relocation {
                 TimeUnit.NANOSECONDS.sleep((long) (bytes * 1e9 / rate) - (System.nanoTime() - start));
             }
             return bytes;
-        }
-
-        /** Waits until every member of the target group has good copies. */
-        private void awaitCopies(List<Extent> copies) throws InterruptedException {
-            for (Member member : to.members()) {
-                int left = copies.size() + 1;
-                long progressNanos = System.nanoTime();
-                while (left > 0) {
-                    int missing = extents.missing(member, to.id().toBytes(), volume.getOwnerId(), copies)
-                            .size();
-                    if (missing < left) {
-                        left = missing;
-                        progressNanos = System.nanoTime();
-                    } else if (System.nanoTime() - progressNanos > STALL_TIMEOUT.toNanos()) {
-                        throw new MoorageException(
-                                ErrorCode.ERROR_CODE_UNAVAILABLE,
-                                member.getNodeId() + " does not copy " + missing + " extents of volume '"
-                                        + volume.getSpec().getName() + "' from group " + from.id());
-                    } else {
-                        TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL.toMillis());
-                    }
-                }
-            }
         }
 
         private void release(List<Extent> copies) {

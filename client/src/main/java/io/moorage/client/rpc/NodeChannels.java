@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * call never waits behind megabytes. Thread-safe.
  */
 public final class NodeChannels implements AutoCloseable {
-    private static final int MAX_MESSAGE_BYTES = 8 << 20;
+    private static final int MAX_MESSAGE_BYTES = 16 << 20;
     private static final int WINDOW_BYTES = 1 << 20;
     /** Netty's defaults of 32 and 64 KiB hold two to four frames of 16 KiB, and would pause writers all the time. */
     private static final WriteBufferWaterMark WATER_MARKS = new WriteBufferWaterMark(256 << 10, 1 << 20);

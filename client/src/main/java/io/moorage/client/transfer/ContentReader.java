@@ -2,66 +2,33 @@ package io.moorage.client.transfer;
 
 import com.google.common.io.CountingOutputStream;
 import com.google.protobuf.ByteString;
-import io.grpc.ConnectivityState;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
-import io.moorage.client.VolumeRef;
-import io.moorage.client.rpc.GroupDirectory;
-import io.moorage.client.rpc.NodeChannels;
-import io.moorage.client.rpc.ReadBudget;
-import io.moorage.protocol.GroupId;
+import io.moorage.client.form.ExtentDecoder;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
-import io.moorage.protocol.v1.Member;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Reads one entry: from the response that brought its metadata if the content came along, else from extents.
  *
- * <p>Extents are requested in pieces of {@link ReadBudget#PIECE_BYTES}, in order, with up to {@value #CALLS_AHEAD}
- * calls under way. A piece is requested only after {@link ReadBudget} has granted memory for all of it. Data that
- * arrived can then always be taken off the connection at once, so that a slow reader delays neither other downloads on
- * that connection nor a thread of the replica.
- *
- * <p>Extents may move to another group during a long download, and their former copies are freed 10 minutes later. If a place
+ * <p>Extents may move to another group or get another form during a long download, and their former copies are freed 10 minutes later. If a place
  * has no good copy, the reader therefore asks the home group again where the extents are.
  */
 public final class ContentReader implements EntryReader {
-    private static final int CALLS_AHEAD = 3;
-
-    /** How long a download waits for memory before it fails with SLOW_DOWN. */
-    private static final Duration BUDGET_TIMEOUT = Duration.ofSeconds(15);
-
-    /** Pieces per call, if there is memory for them: the overhead of a call equals that of some hundred kilobytes. */
-    private static final int PIECES_PER_CALL = 2;
-
-    /** Size of writes to the reader: many network frames, but few enough bytes to stay in the processor's cache. */
-    private static final int BUFFER_BYTES = 128 << 10;
-
     /** Extents that move faster than this reader reads are not worth waiting for. */
     private static final int MAX_RELOCATIONS = 5;
 
-    private final VolumeRef volume;
     private final Entry entry;
     private final Optional<ByteString> content;
-    private final GroupDirectory directory;
-    private final NodeChannels channels;
+    private final ExtentDecoder decoder;
     private final Supplier<Optional<Entry>> relocate;
     private final Runnable onClose;
 
@@ -71,18 +38,14 @@ public final class ContentReader implements EntryReader {
      * @param onClose releases the pin that keeps the extents readable
      */
     public ContentReader(
-            VolumeRef volume,
             Entry entry,
             Optional<ByteString> content,
-            GroupDirectory directory,
-            NodeChannels channels,
+            StoredReader stored,
             Supplier<Optional<Entry>> relocate,
             Runnable onClose) {
-        this.volume = volume;
         this.entry = entry;
         this.content = content;
-        this.directory = directory;
-        this.channels = channels;
+        this.decoder = new ExtentDecoder(stored);
         this.relocate = relocate;
         this.onClose = onClose;
     }
@@ -106,7 +69,7 @@ public final class ContentReader implements EntryReader {
         Entry located = entry;
         for (int attempt = 1; ; attempt++) {
             try {
-                readExtents(ranges(located, offset + counted.getCount(), length - counted.getCount()), counted);
+                decoder.read(ranges(located, offset + counted.getCount(), length - counted.getCount()), counted);
                 return;
             } catch (MoorageException e) {
                 Optional<Entry> now = e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE && attempt < MAX_RELOCATIONS
@@ -120,7 +83,7 @@ public final class ContentReader implements EntryReader {
         }
     }
 
-    private static ExtentRanges ranges(Entry entry, long offset, long length) {
+    private static List<Extent> ranges(Entry entry, long offset, long length) {
         List<Extent> ranges = new ArrayList<>();
         long position = 0;
         for (Extent extent : entry.getExtentsList()) {
@@ -131,77 +94,7 @@ public final class ContentReader implements EntryReader {
             }
             position += extent.getLength();
         }
-        return new ExtentRanges(ranges);
-    }
-
-    private void readExtents(ExtentRanges rest, OutputStream out) throws IOException {
-        ReadBudget budget = channels.readBudget();
-        Map<GroupId, List<Member>> members = new HashMap<>();
-        Deque<FailoverRead> reads = new ArrayDeque<>();
-        byte[] buffer = new byte[BUFFER_BYTES];
-        try {
-            while (rest.remaining() > 0 || !reads.isEmpty()) {
-                if (reads.isEmpty()) {
-                    budget.take(BUDGET_TIMEOUT);
-                    startRead(rest, members, reads);
-                }
-                while (rest.remaining() > 0 && reads.size() < CALLS_AHEAD && budget.takeSpare()) {
-                    startRead(rest, members, reads);
-                }
-                reads.peek().transferTo(out, buffer);
-                budget.release(reads.remove().pieces());
-            }
-        } finally {
-            for (FailoverRead read : reads) {
-                read.cancel();
-                budget.release(read.pieces());
-            }
-        }
-    }
-
-    /** Returns the replicas in a random order that is the same for all pieces, so that one disk reads sequentially. */
-    private List<Member> members(GroupId group) {
-        List<Member> members = new ArrayList<>(
-                directory.route(group).map(GroupDirectory.Route::members).orElse(List.of()));
-        Collections.rotate(members, ThreadLocalRandom.current().nextInt(Math.max(1, members.size())));
-        // Connecting to a machine that is gone takes seconds to fail, so connected replicas come first.
-        Map<Boolean, List<Member>> byIsConnected = members.stream()
-                .collect(Collectors.partitioningBy(
-                        member -> channels.bulk(member.getServiceAddress()).getState(true) == ConnectivityState.READY));
-        return Stream.concat(byIsConnected.get(true).stream(), byIsConnected.get(false).stream())
-                .toList();
-    }
-
-    /** Starts the next call. The caller has taken memory for one piece; takes more if there is plenty. */
-    private void startRead(ExtentRanges rest, Map<GroupId, List<Member>> members, Deque<FailoverRead> reads) {
-        int pieces = 1;
-        while (pieces < PIECES_PER_CALL
-                && rest.remaining() > (long) pieces * ReadBudget.PIECE_BYTES
-                && channels.readBudget().takeSpare()) {
-            pieces++;
-        }
-        List<Extent> ranges = rest.next(pieces * ReadBudget.PIECE_BYTES);
-        VolumeRef place = place(ranges.get(0));
-        FailoverRead read = new FailoverRead(
-                place,
-                ranges,
-                pieces,
-                members.computeIfAbsent(place.group(), this::members),
-                channels,
-                place.equals(volume) ? entry.getVersion() : 0);
-        // Queued before it starts, so that its memory is released even if starting fails.
-        reads.add(read);
-        read.start();
-    }
-
-    /** The group that stores an extent, and the volume's id there. */
-    private VolumeRef place(Extent extent) {
-        if (extent.getOwnerId() == 0) {
-            return volume;
-        }
-        GroupId group =
-                extent.getGroupId().isEmpty() ? volume.group() : directory.current(GroupId.of(extent.getGroupId()));
-        return new VolumeRef(volume.name(), group, extent.getOwnerId(), volume.consistency());
+        return ranges;
     }
 
     @Override

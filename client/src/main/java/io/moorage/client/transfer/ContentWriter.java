@@ -4,60 +4,63 @@ import com.google.protobuf.ByteString;
 import io.moorage.client.BodyLengthException;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
+import io.moorage.client.PinManager;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.form.BodyBuffer;
+import io.moorage.client.form.Chunker;
+import io.moorage.client.form.ExtentEncoder;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.protocol.StoreLimits;
-import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentList;
-import io.moorage.protocol.v1.ExtentOwner;
-import io.moorage.protocol.v1.HoldExtents;
-import io.moorage.protocol.v1.ReleaseExtents;
+import io.moorage.protocol.v1.FormPolicy;
+import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Stores the content of a body, then lets the caller commit the entry. Up to 64 KiB travel inside the command; longer
  * bodies are uploaded as extents before. The number of long bodies at a time is bounded, and with it their memory.
  * Thread-safe.
- *
- * <p>{@link ExtentPlacement} chooses a group for every 64 MiB, or for every extent if extents are longer. A group other than the home
- * group logs {@link HoldExtents} before the entry is committed, so that it keeps the extents. This takes no extra time, because the
- * group's replicas sync the extents meanwhile.
  */
 public final class ContentWriter {
     /** How long a replica may accept no data before the upload continues without it. */
     private static final Duration STALL = Duration.ofSeconds(3);
 
-    /** Data in one message of an upload. */
-    private static final int CHUNK_BYTES = 512 * 1024;
-
-    /** Content that one group gets before the next one is chosen, unless an extent is longer. */
-    private static final int RUN_BYTES = 64 << 20;
-
-    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
-    private static final Logger LOG = LoggerFactory.getLogger(ContentWriter.class);
+    /** Memory that one permit stands for. */
+    private static final int UPLOAD_BYTES = 2 << 20;
 
     private final NodeChannels channels;
     private final GroupDirectory directory;
     private final GroupCalls calls;
     private final ExtentPlacement placement;
+    private final PinManager pins;
     private final Semaphore uploads;
+    private final int maxUploads;
+
+    /**
+     * Describes the file to which a body belongs.
+     *
+     * @param contentType may be empty
+     * @param position of the body in the file, estimated for a part of an upload; {@link #APPENDED} if unknown
+     */
+    public record FilePart(String contentType, long position) {
+        /** Appended bytes are not deduplicated: a file would run out of extents. */
+        public static final long APPENDED = -1;
+    }
 
     /** @param maxUploads how many long bodies may be uploaded at once; each takes about 2 MiB of memory */
-    public ContentWriter(NodeChannels channels, GroupDirectory directory, GroupCalls calls, int maxUploads) {
+    public ContentWriter(
+            NodeChannels channels, GroupDirectory directory, GroupCalls calls, PinManager pins, int maxUploads) {
+        this.pins = pins;
+        this.maxUploads = maxUploads;
         this.channels = channels;
         this.directory = directory;
         this.calls = calls;
@@ -74,18 +77,19 @@ public final class ContentWriter {
      * @throws BodyLengthException if the body has another length than announced
      */
     public <T> T write(
-            VolumeRef volume, InputStream body, long length, CallOptions options, Function<Content, T> commit)
+            VolumeRef volume,
+            FilePart part,
+            InputStream stream,
+            long length,
+            CallOptions options,
+            Function<Content, T> commit)
             throws IOException {
-        BodyReader reader = new BodyReader(body, length);
-        byte[] first = new byte
-                [length >= 0 && length <= StoreLimits.MAX_INLINE_BYTES
-                        ? (int) length + 1
-                        : StoreLimits.MAX_INLINE_BYTES + 1];
-        int filled = reader.fill(first, 0);
-        if (filled <= StoreLimits.MAX_INLINE_BYTES) {
+        BodyBuffer body = new BodyBuffer(stream, length);
+        int filled = body.fill(StoreLimits.MAX_INLINE_BYTES);
+        if (body.endsAfter(filled)) {
             try {
                 return commit.apply(Content.newBuilder()
-                        .setInline(ByteString.copyFrom(first, 0, filled))
+                        .setInline(ByteString.copyFrom(body.bytes(), 0, filled))
                         .build());
             } catch (MoorageException e) {
                 if (e.code() != ErrorCode.ERROR_CODE_DISK_FULL || filled == 0 || !placement.hasRoom(volume, options)) {
@@ -94,41 +98,52 @@ public final class ContentWriter {
                 // Only the disk of the home group's leader is full: store the bytes on others.
             }
         }
-        acquire(options.deadline());
-        try {
-            return writeExtents(volume, reader, first, filled, options, commit);
-        } finally {
-            uploads.release();
-        }
+        return writeExtents(volume, part, body, length, options, commit);
     }
 
     private <T> T writeExtents(
             VolumeRef volume,
-            BodyReader reader,
-            byte[] first,
-            int filled,
+            FilePart part,
+            BodyBuffer body,
+            long length,
             CallOptions options,
             Function<Content, T> commit)
             throws IOException {
-        try (Runs runs = new Runs(volume, options)) {
-            byte[] chunk = new byte[CHUNK_BYTES];
-            System.arraycopy(first, 0, chunk, 0, filled);
-            int inChunk = filled + reader.fill(chunk, filled);
-            while (inChunk > 0) {
-                runs.write(chunk, inChunk, reader.remaining());
-                inChunk = inChunk < chunk.length ? 0 : reader.fill(chunk, 0);
+        Volume state = placement.describe(volume, options);
+        // A policy takes effect in store format 7, which gives it a revision.
+        FormPolicy policy = state.getFormRevision() == 0
+                ? FormPolicy.getDefaultInstance()
+                : ExtentEncoder.policyFor(state.getSpec().getForm(), part.contentType(), length);
+        boolean isChunked = policy.getDeduplicate() && part.position() != FilePart.APPENDED;
+        int chunkerBytes = isChunked ? (int) Math.min(body.remaining(), Chunker.BUFFER_BYTES) : 0;
+        int permits = Math.min(maxUploads, 1 + chunkerBytes / UPLOAD_BYTES);
+        acquire(permits, options.deadline());
+        try (ContentUpload upload = new ContentUpload(
+                        calls,
+                        options,
+                        policy,
+                        state.getFormRevision(),
+                        () -> startRun(placement.choose(volume, options), options));
+                Deduplication deduplication = new Deduplication(volume, calls, pins, options)) {
+            ExtentList.Builder extents = ExtentList.newBuilder();
+            if (isChunked) {
+                extents.addAllExtents(
+                        deduplication.write(new Chunker(policy.getChunkKey()), body, part.position(), upload));
             }
-            Content content = Content.newBuilder().setStored(runs.finish()).build();
-            try {
-                T result = commit.apply(content);
-                runs.committed();
-                return result;
-            } catch (MoorageException e) {
-                if (e.mayHaveTakenEffect()) {
-                    runs.committed();
+            while (!body.endsAfter(0)) {
+                if (extents.getExtentsCount() == StoreLimits.MAX_EXTENTS) {
+                    throw new MoorageException(
+                            ErrorCode.ERROR_CODE_TOO_LARGE,
+                            "the content has more than " + StoreLimits.MAX_EXTENTS
+                                    + " extents: cut it into several files");
                 }
-                throw e;
+                int maxBytes =
+                        isChunked ? StoreLimits.MAX_EXTENT_BYTES : extentBytes(length < 0 ? body.consumed() : length);
+                extents.addExtents(upload.write(body, maxBytes));
             }
+            extents.setOpenedAtMs(upload.finish());
+            return upload.commit(
+                    () -> commit.apply(Content.newBuilder().setStored(extents).build()));
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE) {
                 directory.refresh();
@@ -141,7 +156,39 @@ public final class ContentWriter {
                         Duration.ofSeconds(1));
             }
             throw e;
+        } finally {
+            uploads.release(permits);
         }
+    }
+
+    /** Makes the next write read the settings of a volume anew. */
+    public void forgetSettings(VolumeRef volume) {
+        placement.forget(volume);
+    }
+
+    /** Begins an upload of extents that will replace existing ones. Even the home group holds them as a data group. */
+    public ContentUpload replacements(VolumeRef volume, Volume state) {
+        CallOptions options = CallOptions.DEFAULT;
+        return new ContentUpload(
+                calls,
+                options,
+                state.getSpec().getForm(),
+                state.getFormRevision(),
+                () -> startRun(
+                        ExtentPlacement.Place.held(
+                                placement.choose(volume, options).group().group(), volume, state),
+                        options));
+    }
+
+    private ExtentUpload startRun(ExtentPlacement.Place place, CallOptions options) {
+        VolumeRef target = place.group();
+        GroupDirectory.Route route = directory
+                .route(target.group())
+                .orElseThrow(() -> MoorageException.retryable(
+                        ErrorCode.ERROR_CODE_UNAVAILABLE,
+                        "no node that answers holds group " + target.group() + " of volume '" + target.name() + "'",
+                        Duration.ofSeconds(2)));
+        return new ExtentUpload(place, route, channels, STALL, options.deadline());
     }
 
     /**
@@ -151,132 +198,14 @@ public final class ContentWriter {
      * @param bodyBytes length of the body; of one of unknown length, the bytes so far
      */
     static int extentBytes(long bodyBytes) {
-        long quarter = (bodyBytes / 4 + CHUNK_BYTES - 1) / CHUNK_BYTES * CHUNK_BYTES;
+        int piece = ExtentEncoder.PIECE_BYTES;
+        long quarter = (bodyBytes / 4 + piece - 1) / piece * piece;
         return (int) Math.max(StoreLimits.EXTENT_BYTES, Math.min(StoreLimits.MAX_EXTENT_BYTES, quarter));
     }
 
-    /** The uploads of one body: runs of extents, each to another group. While a run is synced, the next one is sent. */
-    private final class Runs implements AutoCloseable {
-        private final VolumeRef volume;
-        private final CallOptions options;
-        private final List<ExtentUpload> uploads = new ArrayList<>();
-        /** Uploads whose extents a data group holds, or may hold. */
-        private final List<ExtentUpload> held = new ArrayList<>();
-
-        private boolean committed;
-        private long written;
-        /** Bytes that the present run still takes. */
-        private long left;
-
-        Runs(VolumeRef volume, CallOptions options) {
-            this.volume = volume;
-            this.options = options;
-        }
-
-        void write(byte[] chunk, int length, long remaining) {
-            if (left == 0) {
-                endRun();
-                // Bounds the memory: at most two uploads are not finished.
-                if (uploads.size() > 1) {
-                    uploads.get(uploads.size() - 2).awaitDurable();
-                }
-                startRun(extentBytes(remaining < 0 ? written : written + length + remaining));
-            }
-            written += length;
-            left -= length;
-            current().write(chunk, length, remaining < 0 ? -1 : Math.min(remaining, left));
-        }
-
-        private ExtentUpload current() {
-            return uploads.get(uploads.size() - 1);
-        }
-
-        private void startRun(int wantedExtentBytes) {
-            ExtentPlacement.Place place = placement.choose(volume, options);
-            GroupDirectory.Route route = directory
-                    .route(place.group().group())
-                    .orElseThrow(() -> MoorageException.retryable(
-                            ErrorCode.ERROR_CODE_UNAVAILABLE,
-                            "no node that answers holds group " + place.group().group() + " of volume '" + volume.name()
-                                    + "'",
-                            Duration.ofSeconds(2)));
-            int extentBytes = Math.min(wantedExtentBytes, place.maxExtentBytes());
-            uploads.add(new ExtentUpload(place, route, channels, extentBytes, STALL, options.deadline()));
-            left = (long) extentBytes * Math.max(1, RUN_BYTES / extentBytes);
-        }
-
-        private void endRun() {
-            if (!uploads.isEmpty()) {
-                current().end();
-                current().place().owner().ifPresent(owner -> hold(owner, current()));
-            }
-        }
-
-        private void hold(ExtentOwner owner, ExtentUpload upload) {
-            held.add(upload);
-            List<Extent> extents = upload.extents().stream()
-                    .map(extent ->
-                            extent.toBuilder().clearGroupId().clearLength().build())
-                    .toList();
-            calls.submit(
-                    upload.place().group().group(),
-                    Command.newBuilder()
-                            .setHoldExtents(
-                                    HoldExtents.newBuilder().setOwner(owner).addAllExtents(extents))
-                            .build(),
-                    options);
-        }
-
-        /** Waits until all extents are durable. @return what the entry refers to */
-        ExtentList finish() {
-            endRun();
-            ExtentList.Builder all = ExtentList.newBuilder().setOpenedAtMs(Long.MAX_VALUE);
-            for (ExtentUpload upload : uploads) {
-                upload.awaitDurable();
-                all.addAllExtents(upload.extents()).setOpenedAtMs(Math.min(all.getOpenedAtMs(), upload.openedAtMs()));
-            }
-            if (all.getExtentsCount() > StoreLimits.MAX_EXTENTS) {
-                throw new MoorageException(
-                        ErrorCode.ERROR_CODE_TOO_LARGE,
-                        "the content has " + all.getExtentsCount() + " extents; an entry has at most "
-                                + StoreLimits.MAX_EXTENTS + ": announce its length, or cut it into several");
-            }
-            return all.build();
-        }
-
-        /** Keeps the extents, because the entry was or may have been committed. */
-        void committed() {
-            committed = true;
-            uploads.forEach(ExtentUpload::committed);
-        }
-
-        @Override
-        public void close() {
-            if (!committed) {
-                held.forEach(this::release);
-            }
-            uploads.forEach(ExtentUpload::close);
-        }
-
-        /** Tells a data group that it need not keep the extents. If that fails, the next audit after a day does. */
-        private void release(ExtentUpload upload) {
-            ReleaseExtents.Builder release = ReleaseExtents.newBuilder()
-                    .setOwnerId(upload.place().group().id())
-                    .addAllExtents(upload.extents());
-            try {
-                calls.submit(
-                        upload.place().group().group(),
-                        Command.newBuilder().setReleaseExtents(release).build(),
-                        options.withDeadline(RELEASE_TIMEOUT));
-            } catch (MoorageException e) {
-                LOG.debug("cannot release the extents of a cancelled upload yet: {}", e.getMessage());
-            }
-        }
-    }
-
-    private void acquire(Duration deadline) {
+    private void acquire(int permits, Duration deadline) {
         try {
-            if (uploads.tryAcquire(deadline.toNanos(), TimeUnit.NANOSECONDS)) {
+            if (uploads.tryAcquire(permits, deadline.toNanos(), TimeUnit.NANOSECONDS)) {
                 return;
             }
         } catch (InterruptedException e) {
@@ -286,34 +215,5 @@ public final class ContentWriter {
                 ErrorCode.ERROR_CODE_SLOW_DOWN,
                 "too many uploads are running; try again in a moment",
                 Duration.ofSeconds(1));
-    }
-
-    /** Reads a body in full chunks and checks its announced length. */
-    private static final class BodyReader {
-        private final InputStream body;
-        private final long announced;
-        private long read;
-
-        BodyReader(InputStream body, long announced) {
-            this.body = body;
-            this.announced = announced;
-        }
-
-        /** Fills the chunk from an offset on; returns fewer bytes than fit only at the end of the body. */
-        int fill(byte[] chunk, int offset) throws IOException {
-            int filled = body.readNBytes(chunk, offset, chunk.length - offset);
-            read += filled;
-            boolean atEnd = filled < chunk.length - offset;
-            if (announced >= 0 && (read > announced || atEnd && read < announced)) {
-                throw new BodyLengthException("length mismatch: " + announced + " bytes were announced, but "
-                        + (read > announced ? "more" : read) + " came; nothing was stored");
-            }
-            return filled;
-        }
-
-        /** Bytes that follow, or -1 if unknown. */
-        long remaining() {
-            return announced < 0 ? -1 : announced - read;
-        }
     }
 }

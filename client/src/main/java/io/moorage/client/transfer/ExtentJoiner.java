@@ -3,12 +3,15 @@ package io.moorage.client.transfer;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
+import io.moorage.client.RangeInputStream;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.transfer.ContentWriter.FilePart;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.JoinExtents;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -54,7 +57,7 @@ public final class ExtentJoiner implements AutoCloseable {
             new ThreadPoolExecutor.DiscardPolicy());
 
     /** Extents of an entry, from the first one to before the end. */
-    record Run(int first, int end) {}
+    public record Run(int first, int end) {}
 
     public ExtentJoiner(ContentWriter writer) {
         this.writer = writer;
@@ -101,18 +104,33 @@ public final class ExtentJoiner implements AutoCloseable {
             if (run.isEmpty()) {
                 return false;
             }
-            List<Extent> former = extents.subList(run.get().first(), run.get().end());
-            long offset = length(extents.subList(0, run.get().first()));
-            long length = length(former);
-            writer.write(volume, new Bytes(reader, offset, length), length, CallOptions.DEFAULT, content -> {
-                commit.accept(JoinExtents.newBuilder()
-                        .setKey(reader.entry().getKey())
-                        .addAllExtents(former)
-                        .setJoined(content.getStored()));
-                return null;
-            });
+            replace(volume, reader, run.get(), FilePart.APPENDED, commit);
             return true;
         }
+    }
+
+    /**
+     * Writes the bytes of some extents of an open file anew, and replaces the extents.
+     *
+     * @param run more than 64 KiB, in at most 1000 extents
+     * @param position see {@link FilePart}
+     */
+    public void replace(
+            VolumeRef volume, EntryReader reader, Run run, long position, Consumer<JoinExtents.Builder> commit)
+            throws IOException {
+        Entry entry = reader.entry();
+        List<Extent> former = entry.getExtentsList().subList(run.first(), run.end());
+        long length = length(former);
+        InputStream bytes =
+                new RangeInputStream(reader, length(entry.getExtentsList().subList(0, run.first())), length);
+        writer.write(
+                volume, new FilePart(entry.getContentType(), position), bytes, length, CallOptions.DEFAULT, content -> {
+                    commit.accept(JoinExtents.newBuilder()
+                            .setKey(entry.getKey())
+                            .addAllExtents(former)
+                            .setJoined(content.getStored()));
+                    return null;
+                });
     }
 
     /** Returns the next extents to join. */
@@ -120,7 +138,9 @@ public final class ExtentJoiner implements AutoCloseable {
         for (int shortBytes : SHORT_BYTES) {
             int first = 0;
             for (int i = 0; i <= extents.size(); i++) {
-                boolean isShort = i < extents.size() && extents.get(i).getLength() < shortBytes;
+                boolean isShort = i < extents.size()
+                        && extents.get(i).getLength() < shortBytes
+                        && !ExtentForms.isChunk(extents.get(i));
                 if (!isShort || i - first == StoreLimits.MAX_HELD_EXTENTS) {
                     if (i - first >= MIN_RUN) {
                         return Optional.of(new Run(first, i));
@@ -139,37 +159,5 @@ public final class ExtentJoiner implements AutoCloseable {
     @Override
     public void close() {
         executor.shutdownNow();
-    }
-
-    /** Part of an open entry. */
-    private static final class Bytes extends InputStream {
-        private final EntryReader reader;
-        private final long end;
-        private long position;
-
-        Bytes(EntryReader reader, long offset, long length) {
-            this.reader = reader;
-            this.position = offset;
-            this.end = offset + length;
-        }
-
-        @Override
-        public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-        }
-
-        @Override
-        public int read(byte[] into, int offset, int length) throws IOException {
-            int part = (int) Math.min(length, end - position);
-            if (part == 0) {
-                return length == 0 ? 0 : -1;
-            }
-            ByteArrayOutputStream bytes = new ByteArrayOutputStream(part);
-            reader.transferTo(position, part, bytes);
-            System.arraycopy(bytes.toByteArray(), 0, into, offset, part);
-            position += part;
-            return part;
-        }
     }
 }

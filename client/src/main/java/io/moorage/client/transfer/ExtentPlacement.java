@@ -33,8 +33,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class ExtentPlacement {
     private static final int MAX_KNOWN = 10_000;
-    /** How long the number of replicas that a volume wants may be out of date. */
-    private static final long KNOWN_FOR_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** How long the number of replicas and the form that a volume wants may be out of date. */
+    private static final long KNOWN_FOR_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
      * Where extents go.
@@ -43,14 +43,18 @@ final class ExtentPlacement {
      * @param owner describes the volume to a data group; empty for the home group
      * @param maxExtentBytes how long an extent may be there
      */
-    record Place(VolumeRef group, Optional<ExtentOwner> owner, int maxExtentBytes) {}
+    record Place(VolumeRef group, Optional<ExtentOwner> owner, int maxExtentBytes) {
+        /** A group that holds extents of a volume as a data group. */
+        static Place held(GroupId group, VolumeRef volume, Volume state) {
+            return new Place(
+                    new VolumeRef(volume.name(), group, state.getOwnerId(), volume.consistency()),
+                    Optional.of(ExtentCalls.ownerOf(volume.group(), state)),
+                    StoreLimits.MAX_EXTENT_BYTES);
+        }
+    }
 
-    /**
-     * A volume as its home group described it.
-     *
-     * @param owner empty if the home group has not been upgraded yet
-     */
-    private record Known(Optional<ExtentOwner> owner, int replicas, long sinceNanos) {}
+    /** A volume as its home group described it. */
+    private record Known(Volume state, long sinceNanos) {}
 
     private final GroupDirectory directory;
     private final GroupCalls calls;
@@ -69,11 +73,11 @@ final class ExtentPlacement {
             return new Place(volume, Optional.empty(), StoreLimits.EXTENT_BYTES);
         }
         Place atHome = new Place(volume, Optional.empty(), StoreLimits.MAX_EXTENT_BYTES);
-        Known described = describe(volume, home.get(), options);
-        List<GroupSnapshot> candidates = described.owner().isEmpty()
+        Volume state = describe(volume, options);
+        List<GroupSnapshot> candidates = state.getOwnerId() == 0
                 ? List.of()
                 : cluster.ledGroups().stream()
-                        .filter(group -> takes(group, home.get(), described.replicas()))
+                        .filter(group -> takes(group, home.get(), home.get().replicasOf(state)))
                         .toList();
         if (candidates.isEmpty()) {
             // The home group then says which disk is full.
@@ -83,14 +87,7 @@ final class ExtentPlacement {
         GroupSnapshot one = candidates.get(random.nextInt(candidates.size()));
         GroupSnapshot other = candidates.get(random.nextInt(candidates.size()));
         GroupId chosen = (one.freePercent() >= other.freePercent() ? one : other).id();
-        if (chosen.equals(volume.group())) {
-            return atHome;
-        }
-        ExtentOwner owner = described.owner().orElseThrow();
-        return new Place(
-                new VolumeRef(volume.name(), chosen, owner.getId(), volume.consistency()),
-                Optional.of(owner),
-                StoreLimits.MAX_EXTENT_BYTES);
+        return chosen.equals(volume.group()) ? atHome : Place.held(chosen, volume, state);
     }
 
     /** Whether a group can store extents for a volume that wants so many replicas. */
@@ -110,14 +107,19 @@ final class ExtentPlacement {
         if (home.isEmpty() || !home.get().hasFullMajority()) {
             return home.isPresent();
         }
-        int replicas = describe(volume, home.get(), options).replicas();
+        int replicas = home.get().replicasOf(describe(volume, options));
         return cluster.ledGroups().stream().anyMatch(group -> takes(group, home.get(), replicas));
     }
 
-    private Known describe(VolumeRef volume, GroupSnapshot home, CallOptions options) {
+    void forget(VolumeRef volume) {
+        known.remove(volume);
+    }
+
+    /** Returns a recent state of a volume. */
+    Volume describe(VolumeRef volume, CallOptions options) {
         Known earlier = known.get(volume);
         if (earlier != null && System.nanoTime() - earlier.sinceNanos() < KNOWN_FOR_NANOS) {
-            return earlier;
+            return earlier.state();
         }
         List<Volume> volumes = calls.listVolumes(
                         volume.group(),
@@ -128,17 +130,10 @@ final class ExtentPlacement {
             throw new MoorageException(
                     ErrorCode.ERROR_CODE_VOLUME_NOT_FOUND, "there is no volume '" + volume.name() + "'");
         }
-        Volume present = volumes.get(0);
-        Known described = new Known(
-                Optional.of(present)
-                        .filter(each -> each.getOwnerId() != 0)
-                        .map(each -> ExtentCalls.ownerOf(volume.group(), each)),
-                home.replicasOf(present),
-                System.nanoTime());
         if (known.size() >= MAX_KNOWN) {
             known.clear();
         }
-        known.put(volume, described);
-        return described;
+        known.put(volume, new Known(volumes.get(0), System.nanoTime()));
+        return volumes.get(0);
     }
 }

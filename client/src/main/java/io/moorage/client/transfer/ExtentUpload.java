@@ -27,10 +27,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Uploads bytes of one entry as extents, to all replicas of one group at once. {@link ContentWriter} uses several for a long entry.
+ * Uploads bytes of one entry as extents, to all replicas of one group at once. {@link ContentUpload} uses several for a long entry.
  *
  * <pre>
- *   write(chunk):      cut into extents -> sent to every replica -> synced there -> acknowledged
+ *   begin(), write():  one extent -> sent to every replica -> synced there -> acknowledged
  *   end():             no more bytes follow
  *   awaitDurable():    every extent is acknowledged by enough replicas
  *   committed():       the caller has committed the entry that refers to the extents
@@ -61,7 +61,6 @@ final class ExtentUpload implements AutoCloseable {
     private final ExtentPlacement.Place place;
     private final VolumeRef volume;
     private final NodeChannels channels;
-    private final int extentBytes;
     private final long stallNanos;
     private final long timeoutNanos;
     private final int needed;
@@ -80,7 +79,6 @@ final class ExtentUpload implements AutoCloseable {
     private final Crc32c extentCrc = new Crc32c();
 
     /**
-     * @param extentBytes length of the extents; the last one may be shorter
      * @param stall how long a replica may take no data before it is dropped
      * @param timeout how long the upload may make no progress before it fails
      */
@@ -88,13 +86,11 @@ final class ExtentUpload implements AutoCloseable {
             ExtentPlacement.Place place,
             GroupDirectory.Route route,
             NodeChannels channels,
-            int extentBytes,
             Duration stall,
             Duration timeout) {
         this.place = place;
         this.volume = place.group();
         this.channels = channels;
-        this.extentBytes = extentBytes;
         this.stallNanos = stall.toNanos();
         this.timeoutNanos = timeout.toNanos();
         this.needed = route.majority();
@@ -105,31 +101,13 @@ final class ExtentUpload implements AutoCloseable {
         }
     }
 
-    /**
-     * Sends bytes. The array may be reused when this returns.
-     *
-     * @param length a multiple of 64 KiB, except in the last call
-     * @param remaining bytes that will follow, or -1 if unknown
-     */
-    synchronized void write(byte[] data, int length, long remaining) {
-        int from = 0;
-        while (from < length) {
-            if (current == null) {
-                open(remaining < 0 ? extentBytes : (int) Math.min(extentBytes, length - from + remaining));
-            }
-            int part = Math.min(length - from, current.getCapacity() - extentLength);
-            send(data, from, part);
-            from += part;
-        }
-    }
-
-    private void open(int capacity) {
-        ThreadLocalRandom random = ThreadLocalRandom.current();
-        long low = random.nextLong() | StoreLimits.INLINE_IDS;
+    /** Begins the next extent. @param capacity most bytes that it may get */
+    synchronized void begin(long idHigh, int capacity) {
+        long low = ThreadLocalRandom.current().nextLong() | StoreLimits.INLINE_IDS;
         current = OpenExtent.newBuilder()
                 .setGroupId(volume.group().toBytes())
                 .setVolumeId(volume.id())
-                .setIdHigh(random.nextLong())
+                .setIdHigh(idHigh)
                 .setIdLow(low)
                 .setCapacity(capacity)
                 .build();
@@ -137,10 +115,15 @@ final class ExtentUpload implements AutoCloseable {
         extentCrc.reset();
     }
 
-    private void send(byte[] data, int from, int length) {
+    /**
+     * Sends bytes of the present extent. The array may be reused when this returns.
+     *
+     * @param length a multiple of 64 KiB, except in the extent's last call
+     */
+    synchronized void write(byte[] data, int from, int length, boolean isLast) {
         WriteExtentRequest.Builder request = WriteExtentRequest.newBuilder();
         if (extentLength == 0) {
-            request.setOpen(current);
+            request.setOpen(isLast ? current.toBuilder().setCapacity(length).build() : current);
         }
         for (int at = from; at < from + length; at += StoreLimits.BLOCK_BYTES) {
             int bytes = Math.min(StoreLimits.BLOCK_BYTES, from + length - at);
@@ -150,7 +133,7 @@ final class ExtentUpload implements AutoCloseable {
         }
         extentLength += length;
         request.setData(UnsafeByteOperations.unsafeWrap(data, from, length));
-        if (extentLength == current.getCapacity()) {
+        if (isLast) {
             request.setFinish(finish());
         }
         sendToAll(request.build());
@@ -189,11 +172,13 @@ final class ExtentUpload implements AutoCloseable {
         }
     }
 
-    /** Sends the end of the last extent. */
+    /** Returns the extent that was finished last. */
+    synchronized Extent last() {
+        return extents.get(extents.size() - 1);
+    }
+
+    /** Tells the replicas that no more extents follow. */
     synchronized void end() {
-        if (current != null) {
-            sendToAll(WriteExtentRequest.newBuilder().setFinish(finish()).build());
-        }
         streams.forEach(UploadStream::end);
     }
 

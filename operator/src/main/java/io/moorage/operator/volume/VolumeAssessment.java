@@ -6,7 +6,6 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec;
-import io.moorage.crds.VolumeSpec.Compression;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.RetryDelays.NextRound;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
@@ -105,12 +104,6 @@ record VolumeAssessment(
     /** The fields of a spec that ask for features which storage nodes do not have yet; empty if there are none. */
     static Optional<Explanation> unsupportedFields(VolumeSpec spec) {
         List<String> fields = new ArrayList<>();
-        if (spec.compression() != Compression.NONE) {
-            fields.add("spec.compression");
-        }
-        if (Boolean.TRUE.equals(spec.deduplication())) {
-            fields.add("spec.deduplication");
-        }
         if (spec.encryption() != null) {
             fields.add("spec.encryption");
         }

@@ -1,12 +1,15 @@
 package io.moorage.operator.volume;
 
+import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.form.FrameCipher;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.ChangeFeed;
+import io.moorage.crds.VolumeSpec.CompressionOptions;
 import io.moorage.crds.VolumeSpec.Isolation;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.operator.backup.VolumeRestores;
@@ -23,9 +26,12 @@ import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.operator.volume.VolumeLocator.VolumeLocation;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.ChangeRetention;
+import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.MoveTree;
 import io.moorage.protocol.v1.VersioningState;
 import java.math.BigDecimal;
@@ -419,10 +425,33 @@ final class VolumeLifecycle {
         if (volume.getSpec().replicas() <= cluster.getSpec().nodes()) {
             spec.setReplicas(volume.getSpec().replicas());
         }
+        setForm(spec, volume);
         ChangeFeed changes = volume.getSpec().changes();
         return StoredLabels.setPolicy(
                 (changes == null ? spec.clearChanges() : spec.setChanges(retention(changes))).build(),
                 volume.getSpec().deletionPolicy());
+    }
+
+    /** Sets compression and deduplication. Draws the key for chunks once. */
+    private static void setForm(io.moorage.protocol.v1.VolumeSpec.Builder spec, Volume volume) {
+        CompressionOptions options = Objects.requireNonNullElse(
+                volume.getSpec().compressionOptions(), new CompressionOptions(null, null, null));
+        Codec codec = Codec.valueOf("CODEC_" + volume.getSpec().compression().name());
+        FormPolicy.Builder form = spec.getForm().toBuilder()
+                .setCodec(codec)
+                .setLevel(codec == Codec.CODEC_ZSTD ? Objects.requireNonNullElse(options.level(), 1) : 0)
+                .setMinBytes(bytes(options.minSize()))
+                .clearExcludedMediaTypes()
+                .setDeduplicate(volume.getSpec().deduplication());
+        options.excludedMediaTypes().stream()
+                .filter(type -> type.length() <= StoreLimits.MAX_CONTENT_TYPE_BYTES)
+                .forEach(type -> form.addExcludedMediaTypes(type.toLowerCase(Locale.ROOT)));
+        if (form.getDeduplicate() && form.getChunkKey().isEmpty()) {
+            form.setChunkKey(ByteString.copyFrom(FrameCipher.randomKey()));
+        }
+        if (!form.build().equals(spec.getForm())) {
+            spec.setForm(form);
+        }
     }
 
     private static ChangeRetention retention(ChangeFeed changes) {

@@ -55,6 +55,8 @@ final class VolumeStatusAssembler {
         }
         if (assessment.volume().isPresent()) {
             VolumeUsage usage = assessment.volume().get().getUsage();
+            long outdated = assessment.volume().get().getOutdatedExtents();
+            status.outdatedExtents(outdated == 0 ? null : outdated);
             status.volumeId(assessment.volume().get().getId())
                     .entries(usage.getEntries())
                     .logicalBytes(usage.getLogicalBytes())
@@ -120,6 +122,7 @@ final class VolumeStatusAssembler {
         if (isSignificantChange(previous, now)
                 || !Objects.equals(previous.entries(), now.entries())
                 || !Objects.equals(previous.logicalBytes(), now.logicalBytes())
+                || !Objects.equals(previous.outdatedExtents(), now.outdatedExtents())
                 || !Objects.equals(previous.usedBytes(), now.usedBytes())) {
             return true;
         }
@@ -144,6 +147,7 @@ final class VolumeStatusAssembler {
                 .logicalBytes(null)
                 .usedBytes(null)
                 .used(null)
+                .outdatedExtents(null)
                 .replicas(status.replicas().stream()
                         .map(replica -> GroupMemberBuilder.builder(replica)
                                 .lag(null)

@@ -20,6 +20,7 @@ import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatus.GroupMember;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.Compression;
+import io.moorage.crds.VolumeSpec.CompressionOptions;
 import io.moorage.crds.VolumeSpec.Consistency;
 import io.moorage.crds.VolumeSpec.Isolation;
 import io.moorage.crds.VolumeSpecBuilder;
@@ -28,12 +29,15 @@ import io.moorage.operator.common.GroupIds;
 import io.moorage.operator.testing.FakeVolumeOperations;
 import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.Codec;
+import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -169,14 +173,31 @@ class VolumeReconcilerTest {
     }
 
     @Test
-    void rejectsUnsupportedFieldsByName() {
-        kubernetes.cluster("c", 3, group(group, 3));
-        create("v", spec -> spec.compression(Compression.ZSTD).deduplication(true));
-        awaitCondition("v", Moorage.READY, "False NotSupported");
-        assertThat(message("v", Moorage.READY)).contains("spec.compression", "spec.deduplication");
-        assertThat(nodes.named(group, "v")).isEmpty();
+    void tellsStorageNodesTheFormAndKeepsTheKeyOfChunks() {
+        ready(
+                "v",
+                spec -> spec.compression(Compression.ZSTD)
+                        .compressionOptions(new CompressionOptions(7, new Quantity("1Mi"), List.of("Video/*")))
+                        .deduplication(true));
+        FormPolicy form = nodes.named(group, "v").orElseThrow().getSpec().getForm();
+        FormPolicy.Builder expected = FormPolicy.newBuilder()
+                .setMinBytes(1 << 20)
+                .addExcludedMediaTypes("video/*")
+                .setChunkKey(form.getChunkKey());
+        assertThat(form.getChunkKey()).hasSize(32);
+        assertThat(form)
+                .isEqualTo(expected.clone()
+                        .setCodec(Codec.CODEC_ZSTD)
+                        .setLevel(7)
+                        .setDeduplicate(true)
+                        .build());
         edit("v", spec -> spec.compression(Compression.NONE).deduplication(false));
-        awaitCondition("v", Moorage.READY, "True Available");
+        await().atMost(PATIENCE)
+                .until(() -> nodes.named(group, "v")
+                        .orElseThrow()
+                        .getSpec()
+                        .getForm()
+                        .equals(expected.build()));
     }
 
     @Test
@@ -352,9 +373,9 @@ class VolumeReconcilerTest {
         int asked = nodes.described();
         // Reconciles all volumes without changing any. Editing the status is one write.
         kubernetes.groups("c", group(group, 3), group(GroupId.random(), 1));
-        create("last", spec -> spec.compression(Compression.LZ4));
-        awaitCondition("last", Moorage.READY, "False NotSupported");
-        await().atMost(PATIENCE).until(() -> kubernetes.events("last").contains("NotSupported"));
+        create("last", spec -> spec.clusterRef(new Reference("absent")));
+        awaitCondition("last", Moorage.READY, "False ClusterNotFound");
+        await().atMost(PATIENCE).until(() -> kubernetes.events("last").contains("ClusterNotFound"));
         // The cluster's status; then the last volume, its status and event.
         assertThat(kubernetes.writes() - writes).isLessThanOrEqualTo(4);
         assertThat(nodes.described() - asked).isLessThan(5);

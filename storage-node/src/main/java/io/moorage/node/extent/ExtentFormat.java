@@ -7,7 +7,7 @@ import java.util.zip.CRC32C;
 /** Encodes and decodes the header and the trailer (table and footer) of an extent, as the package's description specifies them. */
 final class ExtentFormat {
     static final int BLOCK_BYTES = StoreLimits.BLOCK_BYTES;
-    static final int MAX_CAPACITY = StoreLimits.MAX_EXTENT_BYTES;
+    static final int MAX_CAPACITY = StoreLimits.MAX_ENCODED_EXTENT_BYTES;
     /** The part of the header's page that is in use. */
     static final int HEADER_BYTES = 64;
     /** From the header to the data. */

@@ -1,7 +1,7 @@
 /**
  * Keeps the bulk bytes of one replica in append-only files, with a checksum for every block.
  *
- * <p>An <em>extent</em> is a run of 1 byte to 128 MiB that never changes, under a 128-bit id that its writer drew at random. Start
+ * <p>An <em>extent</em> is a run of 1 byte to 129 MiB that never changes, under a 128-bit id that its writer drew at random. Start
  * with {@link io.moorage.node.extent.ExtentStore}. This package must not know what extents are for: the state of the group
  * ({@code io.moorage.node.store}) holds the references, and {@code io.moorage.node.replica} decides what to fetch and to free.
  *

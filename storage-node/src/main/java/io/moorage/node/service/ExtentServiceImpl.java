@@ -14,6 +14,7 @@ import io.moorage.node.service.GrpcCalls.PacedStream;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.Crc32c;
+import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.ZeroCopyMessages;
 import io.moorage.protocol.v1.CheckReferencesRequest;
 import io.moorage.protocol.v1.CheckReferencesResponse;
@@ -88,6 +89,11 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
             try {
                 Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
                 for (Extent range : request.getRangesList()) {
+                    if (ExtentForms.isEncoded(range)) {
+                        // A client of an earlier release passes the form on unread, and would serve the stored bytes.
+                        throw Refusal.invalid(
+                                "the data is compressed or encrypted; upgrade the API server and the operator");
+                    }
                     if (range.getInline()) {
                         sendInline(replica, request, range, deadline, stream);
                     } else {

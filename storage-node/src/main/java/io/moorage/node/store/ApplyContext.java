@@ -12,6 +12,7 @@ import io.moorage.protocol.v1.Done;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.Result;
 import java.util.ArrayList;
 import java.util.List;
@@ -116,6 +117,8 @@ final class ApplyContext {
                 entryOperations.joinExtents(volume(command), command.getJoinExtents());
                 result.setDone(Done.getDefaultInstance());
             }
+            case CLAIM_CHUNKS ->
+                result.setChunks(entries.references().chunks().claim(volume(command), command.getClaimChunks()));
             case CREATE_VOLUME -> {
                 checkOpen();
                 result.setVolume(volumes.create(this, command.getCreateVolume().getSpec(), null)
@@ -191,6 +194,9 @@ final class ApplyContext {
             if (format < 3) {
                 // The first format in which other groups store extents of a volume.
                 volumes.all().forEach(VolumeState::assignOwnerId);
+            }
+            if (format < 7) {
+                volumes.all().forEach(volume -> volume.applyFormPolicy(FormPolicy.getDefaultInstance(), next));
             }
             format = next;
             volumes.all().forEach(historyWindow::applySpec);

@@ -2,6 +2,7 @@ package io.moorage.node.store;
 
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader.Cursor;
+import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeFeed;
 import io.moorage.protocol.v1.ChangeKind;
@@ -168,8 +169,9 @@ final class ChangeFeedWriter {
      */
     boolean retainValue(VolumeState volume, Extent extent) {
         State feed = volume.feed;
-        // An inline extent's id begins with the version that wrote it.
-        if (extent.getNotInFeed() || extent.getIdHigh() <= feed.valueHorizon) {
+        // An inline extent's id begins with the version that wrote it. Any later change may have written a chunk again.
+        long lastWritten = ExtentForms.isChunk(extent) && feed.count > 0 ? context.version : extent.getIdHigh();
+        if (extent.getNotInFeed() || lastWritten <= feed.valueHorizon) {
             return false;
         }
         ReleasedValues values = released.computeIfAbsent(volume.id, id -> new ReleasedValues());

@@ -39,7 +39,7 @@ final class EntryOperations {
 
     EntryChange put(VolumeState volume, Put put) {
         byte[] key = KeyRules.file(put.getKey(), context.hidden);
-        checkUploadAge(put.getContent());
+        checkUpload(volume, put.getContent());
         Entry old = context.currentEntry(volume.id, key);
         Preconditions.check(put.getPrecondition(), put.getKey(), old);
         long size = sizeOf(put.getContent());
@@ -65,7 +65,7 @@ final class EntryOperations {
 
     EntryChange append(VolumeState volume, Append append) {
         byte[] key = KeyRules.file(append.getKey(), context.hidden);
-        checkUploadAge(append.getContent());
+        checkUpload(volume, append.getContent());
         Entry old = context.currentEntry(volume.id, key);
         Preconditions.check(append.getPrecondition(), append.getKey(), old);
         long size = (old == null ? 0 : old.getSize()) + sizeOf(append.getContent());
@@ -107,7 +107,8 @@ final class EntryOperations {
 
     /** Replaces extents by others with the same bytes, which does not count as a change of the entry. */
     void joinExtents(VolumeState volume, JoinExtents join) {
-        context.checkUploadAge(join.getJoined().getOpenedAtMs());
+        Content joined = Content.newBuilder().setStored(join.getJoined()).build();
+        checkUpload(volume, joined);
         byte[] key = KeyRules.file(join.getKey(), context.hidden);
         Entry old = context.currentEntry(volume.id, key);
         int first = old == null ? -1 : find(old.getExtentsList(), join.getExtentsList());
@@ -116,10 +117,19 @@ final class EntryOperations {
                     ErrorCode.ERROR_CODE_PRECONDITION_FAILED,
                     KeyRules.show(join.getKey()) + " was changed meanwhile: it does not have these extents");
         }
+        int extents = old.getExtentsCount()
+                - join.getExtentsCount()
+                + joined.getStored().getExtentsCount();
+        if (context.format() >= 7 && extents > StoreLimits.MAX_EXTENTS) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_TOO_LARGE,
+                    KeyRules.show(join.getKey()) + " would have " + extents + " extents; at most "
+                            + StoreLimits.MAX_EXTENTS + " are allowed");
+        }
         List<Extent> former = old.getExtentsList().subList(first, first + join.getExtentsCount());
         Entry.Builder entry = old.toBuilder().clearExtents();
         entry.addAllExtents(old.getExtentsList().subList(0, first));
-        addContent(volume, Content.newBuilder().setStored(join.getJoined()).build(), true, entry);
+        addContent(volume, joined, true, entry);
         entry.addAllExtents(old.getExtentsList().subList(first + join.getExtentsCount(), old.getExtentsCount()));
         entries.rewrite(volume, key, old, entry.build());
         former.forEach(extent -> entries.references().release(volume, extent));
@@ -225,9 +235,10 @@ final class EntryOperations {
                 .build();
     }
 
-    private void checkUploadAge(Content content) {
+    private void checkUpload(VolumeState volume, Content content) {
         if (content.hasStored()) {
             context.checkUploadAge(content.getStored().getOpenedAtMs());
+            entries.references().chunks().check(volume, content.getStored().getExtentsList());
         }
     }
 
@@ -254,8 +265,7 @@ final class EntryOperations {
     private void addContent(VolumeState volume, Content content, boolean appended, Entry.Builder entry) {
         if (content.hasStored()) {
             for (Extent extent : content.getStored().getExtentsList()) {
-                entries.references().add(volume, extent);
-                entry.addExtents(extent.toBuilder().clearGroupId());
+                entry.addExtents(entries.references().addUploaded(volume, extent));
             }
         } else if (!content.getInline().isEmpty()) {
             entries.references().addInline(volume, content.getInline(), 0, appended, entry);

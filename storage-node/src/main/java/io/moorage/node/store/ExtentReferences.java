@@ -6,10 +6,14 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.protocol.Crc32c;
+import io.moorage.protocol.ExtentForms;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ExtentForm;
 import io.moorage.protocol.v1.MoveExtents;
 import io.moorage.protocol.v1.MovedExtent;
+import java.util.Arrays;
 
 /**
  * Counts how many records (current entries, noncurrent versions, history) reference each extent, and frees an extent with its last
@@ -24,15 +28,42 @@ final class ExtentReferences {
     private final ApplyContext context;
     private final ChangeFeedWriter changeFeed;
     private final BorrowedExtents borrowed;
+    private final ChunkIndex chunks;
 
     ExtentReferences(ApplyContext context, ChangeFeedWriter changeFeed) {
         this.context = context;
         this.changeFeed = changeFeed;
         this.borrowed = new BorrowedExtents(context, this);
+        this.chunks = new ChunkIndex(context, this);
     }
 
     BorrowedExtents borrowed() {
         return borrowed;
+    }
+
+    ChunkIndex chunks() {
+        return chunks;
+    }
+
+    /** Adds a reference to an extent that a command names, after {@link ChunkIndex#check}. Returns the extent as entries name it. */
+    Extent addUploaded(VolumeState volume, Extent extent) {
+        ByteString hash = extent.getForm().getChunkHash();
+        Extent known = hash.isEmpty() ? null : chunks.find(volume, hash);
+        if (known != null) {
+            add(volume, known);
+            if (!ExtentForms.isChunkReference(extent)) {
+                // Another upload has committed the same chunk meanwhile. This frees the second copy.
+                add(volume, extent);
+                release(volume, extent);
+            }
+            return known;
+        }
+        add(volume, extent);
+        Extent named = extent.toBuilder().clearGroupId().clearForm().build();
+        if (!hash.isEmpty()) {
+            chunks.put(volume, hash, named);
+        }
+        return named;
     }
 
     /** Adds a reference to each extent of an entry. */
@@ -66,15 +97,16 @@ final class ExtentReferences {
                     extent.getIdHigh(),
                     extent.getIdLow(),
                     extent.getStoredLength(),
-                    record.length());
+                    record.plainLength());
             put(key, record.withReferences(record.references() + 1));
         }
     }
 
     private void addFirst(VolumeState volume, Extent extent, byte[] key) {
-        ExtentRecord record = ExtentRecord.local(1, extent.getStoredLength(), extent.getCrc32C());
+        ExtentRecord record = ExtentRecord.local(1, extent.getStoredLength(), extent.getCrc32C())
+                .withForm(accepted(volume, extent.getForm()));
         if (extent.getGroupId().isEmpty()) {
-            context.referenced.add(ref(volume.id, extent));
+            context.referenced.add(ref(volume.id, extent, record));
         } else {
             record = record.withPlace(Extent.newBuilder()
                     .setGroupId(extent.getGroupId())
@@ -85,13 +117,28 @@ final class ExtentReferences {
             volume.placements.add(extent.getGroupId(), 1, record.length());
         }
         put(key, record);
-        volume.extents++;
-        volume.storedBytes += record.length();
+        count(volume, record, 1);
+    }
+
+    /** A writer may know a revision that the group has lost in a recovery. Such an extent counts as outdated. */
+    private static ExtentForm accepted(VolumeState volume, ExtentForm form) {
+        return form.getRevision() > volume.formRevision
+                ? form.toBuilder().clearRevision().build()
+                : form;
+    }
+
+    /** @param change 1 for a record that is added, -1 for one that is removed */
+    private static void count(VolumeState volume, ExtentRecord record, int change) {
+        volume.extents += change;
+        volume.storedBytes += (long) change * record.length();
+        if (record.form().getRevision() != volume.formRevision) {
+            volume.outdatedExtents += change;
+        }
         volume.dirty = true;
     }
 
     /**
-     * Stores content as a new inline extent and appends it to an entry.
+     * Stores content as an inline extent and appends it to an entry. A deduplicated volume reuses an extent with the same bytes.
      *
      * @param ordinal number of this value within the command
      * @param appended whether the entry grows by appending. The change feed does not retain such values: each append would leave a
@@ -108,6 +155,20 @@ final class ExtentReferences {
                 .setCrc32C(Crc32c.of(bytes))
                 .setNotInFeed(appended)
                 .build();
+        if (volume.isDeduplicated() && !appended && bytes.length >= StoreLimits.MIN_CHUNK_BYTES) {
+            ByteString hash = ChunkIndex.hashOfInline(volume, extent);
+            Extent known = chunks.find(volume, hash);
+            if (known == null) {
+                extent = extent.toBuilder()
+                        .setForm(ExtentForm.newBuilder().setChunkHash(hash))
+                        .build();
+                chunks.put(volume, hash, extent);
+            } else if (known.getInline() && Arrays.equals(bytes, storedInline(volume.id, known))) {
+                add(volume, known);
+                entry.addExtents(known);
+                return;
+            }
+        }
         context.transaction.put(Family.DATA, Keys.extent(volume.id, extent.getIdHigh(), extent.getIdLow()), bytes);
         volume.storedBytes += bytes.length;
         volume.dirty = true;
@@ -169,16 +230,14 @@ final class ExtentReferences {
         }
         context.transaction.delete(Family.REFS, key);
         releasePlace(volume, extent, record);
-        volume.extents--;
-        volume.storedBytes -= record.length();
-        volume.dirty = true;
+        count(volume, record, -1);
+        chunks.remove(volume, record.form().getChunkHash(), extent);
     }
 
     /** Frees the bytes of an extent in the place that its record names. The caller changes or deletes the record. */
     private void releasePlace(VolumeState volume, Extent extent, ExtentRecord record) {
         if (record.place() == null) {
-            context.released.add(
-                    new ExtentRef(volume.id, extent.getIdHigh(), extent.getIdLow(), record.length(), record.crc32c()));
+            context.released.add(ref(volume.id, extent, record));
         } else {
             context.outbox.release(record.place());
             volume.placements.add(record.place().getGroupId(), -1, -record.length());
@@ -189,6 +248,7 @@ final class ExtentReferences {
         if (record == null) {
             volume.storedBytes -= extent.getStoredLength();
             volume.dirty = true;
+            chunks.remove(volume, extent.getForm().getChunkHash(), extent);
             if (!changeFeed.retainValue(volume, extent)) {
                 context.transaction.delete(Family.DATA, key);
             }
@@ -205,7 +265,7 @@ final class ExtentReferences {
         }
     }
 
-    /** Notes that copies of extents are in another place, and frees the former ones. */
+    /** Notes that copies of extents are in another place and perhaps another form, and frees the former ones. */
     void move(VolumeState volume, MoveExtents move) {
         context.checkUploadAge(move.getListedAtMs());
         for (MovedExtent moved : move.getExtentsList()) {
@@ -218,15 +278,31 @@ final class ExtentReferences {
                             ? moved.getFrom().getGroupId().isEmpty()
                             : record.place().equals(moved.getFrom()));
             if (isStillThere) {
-                releasePlace(volume, extent, record);
-                put(key, record.withPlace(moved.getTo()));
-                volume.placements.add(moved.getTo().getGroupId(), 1, record.length());
-                volume.dirty = true;
+                ExtentRecord next = record.withForm(accepted(volume, formAfter(moved, record.form())));
+                if (moved.hasTo()) {
+                    releasePlace(volume, extent, record);
+                    next = next.withPlace(moved.getTo());
+                    volume.placements.add(moved.getTo().getGroupId(), 1, next.length());
+                }
+                put(key, next);
+                count(volume, record, -1);
+                count(volume, next, 1);
             }
         }
     }
 
-    /** Returns an entry whose extents say where they are, for readers. */
+    private static ExtentForm formAfter(MovedExtent moved, ExtentForm before) {
+        if (!moved.hasForm()) {
+            return before;
+        }
+        return moved.hasTo()
+                ? moved.getForm().toBuilder()
+                        .setChunkHash(before.getChunkHash())
+                        .build()
+                : before.toBuilder().setRevision(moved.getForm().getRevision()).build();
+    }
+
+    /** Returns an entry whose extents say where they are and in which form, for readers. */
     static Entry locate(KeyValueReader reader, long volume, Entry entry) {
         if (entry.getExtentsList().stream().allMatch(Extent::getInline)) {
             return entry;
@@ -244,9 +320,12 @@ final class ExtentReferences {
                 }
                 Invariant.check(
                         value != null, "extent %016x%016x has no record", extent.getIdHigh(), extent.getIdLow());
-                Extent place = ExtentRecord.parse(value).place();
-                if (place != null) {
-                    extent.mergeFrom(place);
+                ExtentRecord record = ExtentRecord.parse(value);
+                if (record.place() != null) {
+                    extent.mergeFrom(record.place());
+                }
+                if (record.hasForm()) {
+                    extent.setForm(record.form());
                 }
             }
         }
@@ -264,8 +343,7 @@ final class ExtentReferences {
         context.transaction.put(Family.REFS, key, record.toBytes());
     }
 
-    private static ExtentRef ref(long volume, Extent extent) {
-        return new ExtentRef(
-                volume, extent.getIdHigh(), extent.getIdLow(), extent.getStoredLength(), extent.getCrc32C());
+    private static ExtentRef ref(long volume, Extent extent, ExtentRecord record) {
+        return new ExtentRef(volume, extent.getIdHigh(), extent.getIdLow(), record.length(), record.crc32c());
     }
 }

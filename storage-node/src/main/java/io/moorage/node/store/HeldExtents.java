@@ -53,7 +53,7 @@ final class HeldExtents {
                     extent.getIdLow());
             if (known == null) {
                 long heldAtMs = referenced ? 0 : context.timeMs;
-                ExtentRecord record = new ExtentRecord(1, extent.getStoredLength(), extent.getCrc32C(), null, heldAtMs);
+                ExtentRecord record = ExtentRecord.held(extent.getStoredLength(), extent.getCrc32C(), heldAtMs);
                 context.transaction.put(Family.REFS, key, record.toBytes());
                 owner = owner.toBuilder()
                         .setExtents(owner.getExtents() + 1)

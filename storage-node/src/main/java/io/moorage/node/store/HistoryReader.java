@@ -108,7 +108,7 @@ public final class HistoryReader {
                         && pin.getVersion() < record.replacedAt()
                         && !others.includesAny(since, record.replacedAt())) {
                     for (Extent extent : record.entry().getExtentsList()) {
-                        bytes += isLastReference(extent, shared) ? extent.getStoredLength() : 0;
+                        bytes += freedBytes(extent, shared);
                         measured++;
                     }
                 }
@@ -120,16 +120,17 @@ public final class HistoryReader {
         }
     }
 
-    /** Counts one reference to an extent. @param seen references counted so far, of extents that have more */
-    private boolean isLastReference(Extent extent, Map<ByteBuffer, Integer> seen) {
+    /** Counts one reference to an extent, and returns its stored bytes if that was the last. @param seen references counted so far, of extents that have more */
+    private int freedBytes(Extent extent, Map<ByteBuffer, Integer> seen) {
         byte[] key = Keys.extent(volume.getId(), extent.getIdHigh(), extent.getIdLow());
         byte[] record = reader.get(Family.REFS, key);
         if (record == null) {
             // The extent is either inline with a single reference, or stored by another volume.
-            return extent.getInline();
+            return extent.getInline() ? extent.getStoredLength() : 0;
         }
         ByteBuffer id = ByteBuffer.wrap(key);
         seen.merge(id, 1, Integer::sum);
-        return seen.remove(id, ExtentRecord.parse(record).references());
+        ExtentRecord parsed = ExtentRecord.parse(record);
+        return seen.remove(id, parsed.references()) ? parsed.length() : 0;
     }
 }

@@ -29,6 +29,7 @@ final class Keys {
     static final byte[] END = end();
 
     private static final byte[] FEED_VALUES = ascii("feed/");
+    private static final byte[] CHUNK = ascii("chunk/");
     private static final byte[] VERSIONING = ascii("versioning/");
     private static final byte[] TIME_MARK = ascii("time/");
     private static final byte[] LEASE_MARK = ascii("uptime/");
@@ -101,6 +102,15 @@ final class Keys {
     static String directoryOfVersioning(byte[] record) {
         int start = VERSIONING.length + 8;
         return new String(record, start, record.length - start, StandardCharsets.UTF_8);
+    }
+
+    /** A record of the {@link ChunkIndex}. With an empty hash: the key before all records of the volume. */
+    static byte[] chunk(long volume, ByteString hash) {
+        return ByteBuffer.allocate(CHUNK.length + 8 + hash.size())
+                .put(CHUNK)
+                .putLong(volume)
+                .put(hash.asReadOnlyByteBuffer())
+                .array();
     }
 
     static byte[] feedValues(long volume, long version) {

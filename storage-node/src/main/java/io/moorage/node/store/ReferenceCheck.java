@@ -1,5 +1,6 @@
 package io.moorage.node.store;
 
+import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
@@ -32,6 +33,7 @@ final class ReferenceCheck {
     private long logicalBytes;
     private long storedBytes;
     private long hiddenEntries;
+    private long outdatedExtents;
     private long lentExtents;
     private long borrowedExtents;
 
@@ -57,7 +59,26 @@ final class ReferenceCheck {
         compare("stored bytes", usage.getStoredBytes(), storedBytes);
         compare("lent extents", volume.getLentExtents(), lentExtents);
         compare("borrowed extents", volume.getBorrowedExtents(), borrowedExtents);
+        compare("extents in an outdated form", volume.getOutdatedExtents(), outdatedExtents);
+        checkChunks();
         return result.build();
+    }
+
+    /** Checks that the index of chunks names only extents that exist. */
+    private void checkChunks() {
+        long id = volume.getId();
+        try (Cursor cursor =
+                reader.range(Family.META, Keys.chunk(id, ByteString.EMPTY), Keys.chunk(id + 1, ByteString.EMPTY))) {
+            for (; cursor.valid(); cursor.next()) {
+                Extent chunk = ChunkIndex.parse(cursor.value());
+                byte[] key = Keys.extent(id, chunk.getIdHigh(), chunk.getIdLow());
+                if (reader.get(chunk.getInline() ? Family.DATA : Family.REFS, key) == null) {
+                    fault(
+                            "the index of chunks names extent %016x%016x, which does not exist",
+                            chunk.getIdHigh(), chunk.getIdLow());
+                }
+            }
+        }
     }
 
     /** Compares the counts of those extents whose ids fall into this pass. */
@@ -73,6 +94,7 @@ final class ReferenceCheck {
                     storedBytes += record.length();
                     if (!StoreLimits.isInlineId(id.low)) {
                         result.setExtents(result.getExtents() + 1);
+                        outdatedExtents += record.form().getRevision() == volume.getFormRevision() ? 0 : 1;
                     }
                 }
             }

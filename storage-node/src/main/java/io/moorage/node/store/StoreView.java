@@ -388,6 +388,12 @@ public final class StoreView implements AutoCloseable {
                 if (record.place() != null) {
                     extent.setPlace(record.place());
                 }
+                if (record.hasForm()) {
+                    extent.getPlainBuilder()
+                            .setStoredLength(record.plainLength())
+                            .setCrc32C(record.plainCrc32c())
+                            .setForm(record.form());
+                }
                 page.addExtents(extent);
             }
         }

@@ -43,10 +43,12 @@ final class Tombstones {
         context.historyWindow.close(volume);
         context.changeFeed.discard(volume);
         // Data groups compare the name when they take extents. The borrowers decide the number of replicas.
-        volume.spec = VolumeSpec.newBuilder()
-                .setName(volume.spec.getName())
-                .setDedicated(volume.spec.getDedicated())
-                .build();
+        VolumeSpec.Builder spec =
+                VolumeSpec.newBuilder().setName(volume.spec.getName()).setDedicated(volume.spec.getDedicated());
+        if (volume.formRevision > 0) {
+            spec.setForm(volume.spec.getForm());
+        }
+        volume.spec = spec.build();
         volume.tombstone = Tombstone.getDefaultInstance();
         volume.dirty = true;
     }

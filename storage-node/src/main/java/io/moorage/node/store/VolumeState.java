@@ -7,6 +7,7 @@ import io.moorage.protocol.v1.CloneProgress;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ExtentPlacement;
+import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.HistoryHorizon;
 import io.moorage.protocol.v1.LoanTotal;
 import io.moorage.protocol.v1.ObjectLock;
@@ -45,6 +46,12 @@ final class VolumeState {
     long storedBytes;
     /** Referenced extents in extent files. */
     long extents;
+    /** Counts the changes of the form policy that concern existing extents; 0 until a policy takes effect. */
+    int formRevision;
+
+    /** Extents in extent files that were written for another {@link #formRevision}. */
+    long outdatedExtents;
+
     /** Inline extents with two or more references. */
     long sharedInline;
 
@@ -101,6 +108,8 @@ final class VolumeState {
         logicalBytes = usage.getLogicalBytes();
         storedBytes = usage.getStoredBytes();
         extents = usage.getExtents();
+        formRevision = volume.getFormRevision();
+        outdatedExtents = volume.getOutdatedExtents();
         sharedInline = volume.getSharedInline();
         historyEntries = usage.getHistoryEntries();
         noncurrentVersions = usage.getKeptVersions();
@@ -172,6 +181,8 @@ final class VolumeState {
                 .setComplianceUntilMs(complianceUntilMs)
                 .setLegalHolds(legalHolds)
                 .setSharedInline(sharedInline)
+                .setFormRevision(formRevision)
+                .setOutdatedExtents(outdatedExtents)
                 .setOwnerId(ownerId)
                 .setLentExtents(lentExtents)
                 .setBorrowedExtents(borrowedExtents)
@@ -194,6 +205,26 @@ final class VolumeState {
                 .getAsLong();
         ownerId = (hash | Long.MIN_VALUE) & ~1;
         dirty = true;
+    }
+
+    /** Marks all extents as outdated if the spec asks for another form than before. @param format of the store */
+    void applyFormPolicy(FormPolicy before, int format) {
+        FormPolicy now = spec.getForm();
+        boolean concernsExtents = now.getCodecValue() != before.getCodecValue()
+                || now.getLevel() != before.getLevel()
+                || now.getKeyGeneration() != before.getKeyGeneration()
+                || now.getDeduplicate() && !before.getDeduplicate();
+        if (format >= 7 && concernsExtents) {
+            formRevision++;
+            outdatedExtents = extents;
+            dirty = true;
+        }
+    }
+
+    boolean isDeduplicated() {
+        return formRevision > 0
+                && spec.getForm().getDeduplicate()
+                && !spec.getForm().getChunkKey().isEmpty();
     }
 
     /** Returns the versioning state that applies to a key. @param format of the store */

@@ -1,5 +1,6 @@
 package io.moorage.node.store;
 
+import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
@@ -9,6 +10,7 @@ import io.moorage.protocol.v1.CloneProgress;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Failure;
+import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VersioningState;
@@ -149,6 +151,7 @@ final class Volumes {
             volume.assignOwnerId();
         }
         context.historyWindow.applySpec(volume);
+        volume.applyFormPolicy(FormPolicy.getDefaultInstance(), context.format());
         add(volume);
         // Written again by writeDirty; this makes the transaction count a change.
         context.transaction.put(
@@ -170,7 +173,10 @@ final class Volumes {
         }
         checkVersioning(context, update.getSpec().getVersioning());
         checkNoVersionsAreLost(context, volume, update.getSpec().getVersioning());
+        FormPolicy before = volume.spec.getForm();
         volume.spec = update.getSpec();
+        volume.applyFormPolicy(before, context.format());
+        rekeyDeletedLenders(context, volume);
         context.historyWindow.applySpec(volume);
         if (volume.spec.getChanges().getOff()) {
             changeFeed.deleteAll(volume, context.version);
@@ -178,6 +184,20 @@ final class Volumes {
         volume.version = context.version;
         volume.dirty = true;
         return volume.toProto();
+    }
+
+    /** Passes a new key generation on to tombstones, which have no Volume resource that could ask for it. */
+    private void rekeyDeletedLenders(ApplyContext context, VolumeState borrower) {
+        for (long id : borrower.loans.keySet()) {
+            VolumeState lender = requireAny(id);
+            FormPolicy before = lender.spec.getForm();
+            if (lender.tombstone != null
+                    && before.getKeyGeneration() < borrower.spec.getForm().getKeyGeneration()) {
+                lender.spec =
+                        lender.spec.toBuilder().setForm(borrower.spec.getForm()).build();
+                lender.applyFormPolicy(before, context.format());
+            }
+        }
     }
 
     /** Stores of format 2 ignore the versioning in specs. */
@@ -245,6 +265,10 @@ final class Volumes {
         context.transaction.deleteRange(Family.META, Keys.feedValues(volume.id, 0), Keys.feedValues(volume.id + 1, 0));
         context.transaction.deleteRange(
                 Family.META, Keys.versioning(volume.id, ""), Keys.versioning(volume.id + 1, ""));
+        if (context.format() >= 7) {
+            context.transaction.deleteRange(
+                    Family.META, Keys.chunk(volume.id, ByteString.EMPTY), Keys.chunk(volume.id + 1, ByteString.EMPTY));
+        }
         context.transaction.delete(Family.META, Keys.volume(volume.id));
         byId.remove(volume.id);
         context.referenced.removeIf(extent -> extent.volumeId() == volume.id);

@@ -32,6 +32,7 @@
  * <tr><td></td><td>"time/", volume, ~group time</td><td>{@code HistoryHorizon}: the volume's last change at that time, see
  *     {@code HistoryWindow}</td></tr>
  * <tr><td></td><td>"uptime/", volume, ~lease time</td><td>the same</td></tr>
+ * <tr><td></td><td>"chunk/", volume, hash (16 bytes)</td><td>{@code Extent} with that content, see {@code ChunkIndex}</td></tr>
  * <tr><td></td><td>"sweep"</td><td>the HISTORY key at which the next sweep continues; absent: at the first</td></tr>
  * <tr><td></td><td>"closed"</td><td>empty: the group takes nothing new, because it is to be removed</td></tr>
  * <tr><td></td><td>"predecessor/", group id (16 bytes)</td><td>empty: this group replaced that one, which had lost its
@@ -53,7 +54,7 @@
  * <tr><td>PINS</td><td>volume, name</td><td>{@code Pin}</td></tr>
  * <tr><td>DATA</td><td>volume, extent id (16 bytes)</td><td>the bytes of an inline extent</td></tr>
  * <tr><td>REFS</td><td>volume, extent id (16 bytes)</td><td>references, stored length, CRC32C (4 bytes each), and where the extent is
- *     if it is in a data group, see {@code ExtentRecord}. Inline extents have a record only while two or more references share
+ *     if it is in a data group, and its form, see {@code ExtentRecord}. Inline extents have a record only while two or more references share
  *     them</td></tr>
  * <tr><td></td><td>owner id, extent id (16 bytes)</td><td>the same and a time: an extent of another group's volume</td></tr>
  * <tr><td></td><td>volume + 2<sup>62</sup>, extent id (16 bytes)</td><td>references (4 bytes), volume that stores the extent for this

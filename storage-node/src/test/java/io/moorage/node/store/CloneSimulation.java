@@ -2,6 +2,7 @@ package io.moorage.node.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
@@ -13,7 +14,9 @@ import io.moorage.protocol.v1.CreateVolume;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ExtentForm;
 import io.moorage.protocol.v1.ExtentList;
+import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.MoveExtents;
 import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.PendingRelease;
@@ -52,6 +55,7 @@ final class CloneSimulation {
     private record Modelled(String name, long ownerId, FileModel model, FileModel source) {}
 
     private final Random random;
+    private final boolean hasForms;
     private final FileCommands commands;
     private final Map<Long, Modelled> volumes = new TreeMap<>();
     private final List<CommandBatch> log = new ArrayList<>();
@@ -63,8 +67,9 @@ final class CloneSimulation {
     private MemoryKeyValueStore records = StoreFormatTest.emptyStore(5);
     private GroupStore store = new GroupStore(records);
 
-    /** Begins with a volume that was written in store format 5. */
-    CloneSimulation(long seed) {
+    /** Begins with a volume that was written in store format 5. @param format from 7 on, extents have forms */
+    CloneSimulation(long seed, int format) {
+        hasForms = format >= 7;
         random = new Random(seed);
         commands = new FileCommands(seed);
         commands.raiseToFormat5();
@@ -72,7 +77,7 @@ final class CloneSimulation {
         for (int i = 0; i < 8; i++) {
             apply(fileCommands(any(List.copyOf(volumes.keySet()))));
         }
-        apply(Command.newBuilder().setRaiseFormat(RaiseFormat.newBuilder().setFormat(6)));
+        apply(Command.newBuilder().setRaiseFormat(RaiseFormat.newBuilder().setFormat(format)));
     }
 
     long stateHash() {
@@ -129,13 +134,36 @@ final class CloneSimulation {
             if (command.hasUpdateVolume()) {
                 command.getUpdateVolumeBuilder().getSpecBuilder().setName(volumes.get(id).name);
             }
+            if (hasForms && command.hasUpdateVolume()) {
+                command.getUpdateVolumeBuilder().getSpecBuilder().setForm(policy());
+            }
+            if (hasForms && command.hasPut()) {
+                // Few different contents, long enough to be deduplicated. The type tells restores that they differ.
+                command.getPutBuilder()
+                        .setContentType("a/" + random.nextLong())
+                        .getContentBuilder()
+                        .setInline(ByteString.copyFromUtf8("x".repeat(600) + random.nextInt(3)));
+            }
             batch.add(command.build());
         }
         return batch;
     }
 
     private VolumeSpec.Builder spec() {
-        return VolumeSpec.newBuilder().setName("v" + random.nextInt(NAMES));
+        VolumeSpec.Builder spec = VolumeSpec.newBuilder().setName("v" + random.nextInt(NAMES));
+        return hasForms ? spec.setForm(policy()) : spec;
+    }
+
+    private FormPolicy.Builder policy() {
+        return FormPolicy.newBuilder()
+                .setCodecValue(random.nextInt(3))
+                .setKeyGeneration(random.nextInt(3))
+                .setDeduplicate(random.nextInt(4) > 0)
+                .setChunkKey(DATA_GROUP);
+    }
+
+    private ExtentForm.Builder form() {
+        return ExtentForm.newBuilder().setRevision(1 + random.nextInt(3)).setEncodedLength(100 * random.nextInt(3));
     }
 
     private <T> T any(List<T> items) {
@@ -189,6 +217,12 @@ final class CloneSimulation {
                 .setLength(length)
                 .setStoredLength(length)
                 .setGroupId(random.nextBoolean() ? DATA_GROUP : ByteString.EMPTY);
+        if (store.format() >= 7) {
+            byte[] hash = Hashing.murmur3_128()
+                    .hashBytes(content.getInline().toByteArray())
+                    .asBytes();
+            extent.setForm(form().setChunkHash(length < 600 ? ByteString.EMPTY : ByteString.copyFrom(hash)));
+        }
         uploads.add(content.getInline());
         content.setStored(ExtentList.newBuilder().setOpenedAtMs(Long.MAX_VALUE).addExtents(extent));
         return uploaded.build();
@@ -277,6 +311,9 @@ final class CloneSimulation {
                         .setExtent(extent.getExtent())
                         .setFrom(extent.getPlace())
                         .setTo(copy);
+                if (hasForms && random.nextBoolean()) {
+                    moved.setForm(form());
+                }
                 apply(Command.newBuilder()
                         .setVolumeId(volume.getId())
                         .setMoveExtents(MoveExtents.newBuilder()

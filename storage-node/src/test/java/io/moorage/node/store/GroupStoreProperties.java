@@ -72,7 +72,7 @@ class GroupStoreProperties {
 
     @Property(tries = 60)
     void clonesEqualTheirModelsAndLeaveNothingBehind(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
-        CloneSimulation simulation = new CloneSimulation(seed);
+        CloneSimulation simulation = new CloneSimulation(seed, seed % 3 == 0 ? 6 : 7);
         for (int round = 1; round <= 80; round++) {
             simulation.step();
             if (round % 8 == 0) {

@@ -48,7 +48,8 @@ class StoreFormatTest {
         "3, 3639610695440456042",
         "4, -6361606131572325247",
         "5, -2819302791031078079",
-        "6, -5677440147430918168"
+        "6, -5677440147430918168",
+        "7, -477482939915495751"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -90,7 +91,7 @@ class StoreFormatTest {
     }
 
     private void applyClones(long seed) {
-        CloneSimulation simulation = new CloneSimulation(seed);
+        CloneSimulation simulation = new CloneSimulation(seed, format);
         for (int round = 0; round < 60; round++) {
             simulation.step().forEach(result -> hash = 31 * hash + Arrays.hashCode(result.toByteArray()));
         }

@@ -5,6 +5,7 @@ import io.moorage.api.cluster.VolumeSettings.DescribedVolume;
 import io.moorage.api.history.SnapshotPath;
 import io.moorage.api.http.Problem;
 import io.moorage.api.s3.auth.BucketPolicy;
+import io.moorage.api.s3.encryption.ObjectEncryption.BucketDefault;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Exchange;
@@ -100,9 +101,8 @@ public final class Bucket {
         return SnapshotPath.resolve(exchange.http().authorizer(), name(), this::store, path, options);
     }
 
-    /** Whether objects are encrypted if their requests do not ask for it. */
-    public boolean isEncryptedByDefault() {
-        return s3(spec()).encryption() != null;
+    public BucketDefault defaultEncryption() {
+        return new BucketDefault(s3(spec()).encryption(), spec().encryption() != null);
     }
 
     /** Whether responses name version ids: versioning is or was enabled. */

@@ -1,12 +1,15 @@
 package io.moorage.api.s3.bucket;
 
 import io.moorage.api.http.HttpDates;
+import io.moorage.api.s3.encryption.ObjectEncryption;
 import io.moorage.api.s3.http.Owner;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
 import io.moorage.api.s3.http.XmlReader.Fields;
+import io.moorage.crds.BucketTypes.DefaultEncryption;
+import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.crds.BucketTypes.PublicAccessBlock;
 import io.moorage.crds.BucketTypes.Versioning;
 import java.io.IOException;
@@ -112,15 +115,15 @@ final class BucketDocuments {
     }
 
     /**
-     * Reads ServerSideEncryptionConfiguration, whose algorithm can only be AES256.
+     * Reads ServerSideEncryptionConfiguration.
      *
-     * @return BucketKeyEnabled
-     * @throws S3Exception NotImplemented for keys of a key management service
+     * @throws S3Exception NotImplemented for two layers of encryption (DSSE)
      */
-    static boolean encryption(InputStream body) throws IOException {
+    static DefaultEncryption encryption(InputStream body) throws IOException {
         return XmlReader.read(body, "ServerSideEncryptionConfiguration", xml -> {
             boolean[] bucketKey = {false};
             String[] algorithm = {""};
+            String[] keyId = {null};
             xml.children(rule -> {
                 if (!rule.equals("Rule")) {
                     throw XmlReader.unexpected(rule);
@@ -130,9 +133,10 @@ final class BucketDocuments {
                         case "BucketKeyEnabled" -> bucketKey[0] = xml.isTrue(name);
                         case "ApplyServerSideEncryptionByDefault" -> {
                             Fields fields = xml.fields("SSEAlgorithm", "KMSMasterKeyID");
-                            if (fields.text("KMSMasterKeyID").isPresent()) {
-                                throw S3Exception.notImplemented("KMSMasterKeyID is not implemented; use AES256.");
-                            }
+                            keyId[0] = fields.text("KMSMasterKeyID")
+                                    .map(String::strip)
+                                    .filter(id -> !id.isEmpty())
+                                    .orElse(null);
                             algorithm[0] = fields.trimmed("SSEAlgorithm");
                         }
                         case "BlockedEncryptionTypes" ->
@@ -141,22 +145,35 @@ final class BucketDocuments {
                     }
                 });
             });
+            if (algorithm[0].equals("aws:kms")) {
+                return new DefaultEncryption(EncryptionAlgorithm.KMS, keyId[0], bucketKey[0]);
+            }
             if (algorithm[0].startsWith("aws:")) {
-                throw S3Exception.notImplemented("SSEAlgorithm '" + algorithm[0] + "' is not implemented; use AES256.");
+                throw S3Exception.notImplemented(
+                        "SSEAlgorithm '" + algorithm[0] + "' is not implemented; use AES256 or aws:kms.");
             }
             if (!algorithm[0].equals("AES256")) {
-                throw XmlReader.malformed("SSEAlgorithm '" + algorithm[0] + "' must be AES256");
+                throw XmlReader.malformed("SSEAlgorithm '" + algorithm[0] + "' must be AES256 or aws:kms");
             }
-            return bucketKey[0];
+            if (keyId[0] != null) {
+                throw S3Exception.invalidArgument(
+                        "A key id needs the SSEAlgorithm aws:kms", "KMSMasterKeyID", keyId[0]);
+            }
+            return new DefaultEncryption(EncryptionAlgorithm.AES256, null, bucketKey[0]);
         });
     }
 
-    static XmlDocument encryption(boolean bucketKeyEnabled) {
+    static XmlDocument encryption(DefaultEncryption setting) {
         return xml -> xml.root(
                 "ServerSideEncryptionConfiguration",
                 () -> xml.element("Rule", () -> {
-                    xml.element("ApplyServerSideEncryptionByDefault", () -> xml.text("SSEAlgorithm", "AES256"));
-                    xml.text("BucketKeyEnabled", bucketKeyEnabled);
+                    xml.element("ApplyServerSideEncryptionByDefault", () -> {
+                        xml.text("SSEAlgorithm", ObjectEncryption.name(setting.algorithm()));
+                        if (setting.keyId() != null) {
+                            xml.text("KMSMasterKeyID", setting.keyId());
+                        }
+                    });
+                    xml.text("BucketKeyEnabled", setting.bucketKeyEnabled());
                 }));
     }
 

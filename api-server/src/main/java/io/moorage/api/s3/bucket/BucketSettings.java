@@ -6,6 +6,7 @@ import io.moorage.api.http.Problem;
 import io.moorage.api.s3.auth.BucketPolicy;
 import io.moorage.api.s3.bucket.Bucket.Handler;
 import io.moorage.api.s3.encryption.ObjectEncryption;
+import io.moorage.api.s3.encryption.ObjectEncryption.BucketDefault;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Exchange;
@@ -14,7 +15,6 @@ import io.moorage.api.s3.lifecycle.LifecycleConfiguration;
 import io.moorage.api.s3.lifecycle.LifecycleDocument;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.crds.BucketTypes.DefaultEncryption;
-import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.crds.BucketTypes.ObjectLocking;
 import io.moorage.crds.BucketTypes.ObjectOwnership;
 import io.moorage.crds.BucketTypes.PublicAccessBlock;
@@ -48,8 +48,8 @@ public final class BucketSettings {
                 spec -> spec.cors(List.of())),
         ENCRYPTION(
                 S3ErrorCode.SERVER_SIDE_ENCRYPTION_CONFIGURATION_NOT_FOUND,
-                bucket -> Optional.ofNullable(Bucket.s3(bucket.spec()).encryption())
-                        .map(encryption -> BucketDocuments.encryption(encryption.bucketKeyEnabled())),
+                bucket -> Optional.ofNullable(bucket.defaultEncryption().setting())
+                        .map(BucketDocuments::encryption),
                 changeS3(s3 -> s3.encryption(null))),
         LIFECYCLE(
                 S3ErrorCode.NO_SUCH_LIFECYCLE_CONFIGURATION,
@@ -228,11 +228,9 @@ public final class BucketSettings {
     }
 
     public void putEncryption(S3Exchange exchange, Bucket bucket) throws IOException {
-        boolean bucketKeyEnabled = BucketDocuments.encryption(body(exchange));
-        encryption.requireClusterKey();
-        change(
-                bucket,
-                changeS3(s3 -> s3.encryption(new DefaultEncryption(EncryptionAlgorithm.AES256, bucketKeyEnabled))));
+        DefaultEncryption setting = BucketDocuments.encryption(body(exchange));
+        encryption.checkKey(new BucketDefault(setting, bucket.spec().encryption() != null));
+        change(bucket, changeS3(s3 -> s3.encryption(setting)));
         exchange.respond(200);
     }
 

@@ -4,8 +4,6 @@ import io.moorage.api.cluster.SystemRecords;
 import io.moorage.api.cluster.VolumeAccess;
 import io.moorage.api.cluster.VolumeSettings;
 import io.moorage.api.s3.lifecycle.LifecycleDocument;
-import io.moorage.crds.BucketTypes.DefaultEncryption;
-import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.crds.BucketTypes.ObjectLocking;
 import io.moorage.crds.BucketTypes.ObjectOwnership;
 import io.moorage.crds.BucketTypes.Versioning;
@@ -113,9 +111,7 @@ public final class FormerBuckets {
                     case "object-lock" -> converted.objectLock(ObjectLockConfiguration.read(body));
                     case "tagging" ->
                         s3.tags(Tags.read(body, Tags.MAX_OF_BUCKET).tags());
-                    case "encryption" ->
-                        s3.encryption(
-                                new DefaultEncryption(EncryptionAlgorithm.AES256, BucketDocuments.encryption(body)));
+                    case "encryption" -> s3.encryption(BucketDocuments.encryption(body));
                     case "publicAccessBlock" -> s3.publicAccessBlock(BucketDocuments.publicAccessBlock(body));
                     case "ownershipControls" -> s3.objectOwnership(ObjectOwnership.BUCKET_OWNER_ENFORCED);
                     default -> {

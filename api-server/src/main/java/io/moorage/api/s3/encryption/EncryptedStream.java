@@ -2,18 +2,15 @@ package io.moorage.api.s3.encryption;
 
 import io.moorage.api.s3.body.BulkInputStream;
 import io.moorage.client.EntryReader;
+import io.moorage.client.form.FrameCipher;
 import io.moorage.protocol.v1.Entry;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.security.GeneralSecurityException;
 import java.util.Arrays;
 import java.util.List;
-import javax.crypto.Cipher;
-import javax.crypto.SecretKey;
-import javax.crypto.spec.GCMParameterSpec;
 
 /**
  * The stored format of encrypted bytes.
@@ -21,20 +18,18 @@ import javax.crypto.spec.GCMParameterSpec;
  * <pre>
  * salt (32 bytes) | segment 0 | segment 1 | … | last segment
  * segment = AES-256-GCM ciphertext of 64 KiB, the last one of 0 to 64 KiB | tag (16 bytes)
- * nonce   = 1 if it is the last segment, else 0 (4 bytes) | number of the segment (8 bytes)
  * </pre>
  *
- * <p>The nonce makes it impossible to reorder, drop or cut segments unnoticed. This is the STREAM construction of
- * Hoang, Reyhanitabar, Rogaway and Vizár, "Online Authenticated-Encryption and its Nonce-Reuse Misuse-Resistance",
- * 2015. Each stream has a key of its own, derived from the key of the object and the salt, so that no nonce is used
+ * <p>{@link FrameCipher} encrypts the segments, as it does the extents of encrypted volumes.
+ * Each stream has a key of its own, derived from the key of the object and the salt, so that no nonce is used
  * twice with a key. An empty stream has one empty segment.
  *
  * <p>An object that was uploaded in parts is a sequence of such streams. To read a range, the decrypting reader fetches
  * the segments that overlap it, and the salt of the first stream if the range begins behind it.
  */
 final class EncryptedStream {
-    static final int SEGMENT_BYTES = 64 * 1024;
-    static final int TAG_BYTES = ObjectKey.TAG_BITS / 8;
+    static final int SEGMENT_BYTES = FrameCipher.FRAME_BYTES;
+    static final int TAG_BYTES = FrameCipher.TAG_BYTES;
     static final int ENCRYPTED_SEGMENT_BYTES = SEGMENT_BYTES + TAG_BYTES;
     static final int SALT_BYTES = ObjectKey.SALT_BYTES;
 
@@ -50,20 +45,10 @@ final class EncryptedStream {
         return SALT_BYTES + plainSize + TAG_BYTES * segments(plainSize);
     }
 
-    private static Cipher cipher(int mode, SecretKey key, long segment, boolean last) throws GeneralSecurityException {
-        byte[] nonce = ByteBuffer.allocate(ObjectKey.NONCE_BYTES)
-                .putInt(last ? 1 : 0)
-                .putLong(segment)
-                .array();
-        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-        cipher.init(mode, key, new GCMParameterSpec(ObjectKey.TAG_BITS, nonce));
-        return cipher;
-    }
-
     /** Encrypts what it reads from another stream. Buffers two segments. Not thread-safe. */
     static final class Encrypting extends BulkInputStream {
         private final InputStream plain;
-        private final SecretKey key;
+        private final FrameCipher cipher;
         private final byte[] encrypted = new byte[ENCRYPTED_SEGMENT_BYTES];
         /** Plain text of the next segment; null before the first. */
         private byte[] next;
@@ -79,7 +64,7 @@ final class EncryptedStream {
         Encrypting(InputStream plain, ObjectKey objectKey) {
             this.plain = plain;
             byte[] salt = ObjectKey.randomBytes(SALT_BYTES);
-            this.key = objectKey.streamKey(salt);
+            this.cipher = objectKey.streamCipher(salt);
             this.window = salt;
             this.end = salt.length;
         }
@@ -110,11 +95,9 @@ final class EncryptedStream {
                 throw new IllegalStateException("the stream returned data after its end");
             }
             ended = next.length == 0;
-            try {
-                end = cipher(Cipher.ENCRYPT_MODE, key, segment, ended).doFinal(current, 0, current.length, encrypted);
-            } catch (GeneralSecurityException e) {
-                throw new IllegalStateException(e);
-            }
+            ByteBuffer out = ByteBuffer.wrap(encrypted);
+            cipher.encrypt(segment, ended, ByteBuffer.wrap(current), out);
+            end = out.position();
             window = encrypted;
             position = 0;
             segment++;
@@ -154,16 +137,15 @@ final class EncryptedStream {
             }
             Position first = position(offset);
             Position last = position(Math.max(offset, offset + length - 1));
-            SecretKey streamKey = null;
+            FrameCipher cipher = null;
             long from = first.streamStart();
             if (first.segment() > 0) {
                 ByteArrayOutputStream salt = new ByteArrayOutputStream(SALT_BYTES);
                 stored.transferTo(first.streamStart(), SALT_BYTES, salt);
-                streamKey = key.streamKey(salt.toByteArray());
+                cipher = key.streamCipher(salt.toByteArray());
                 from = first.segmentStart();
             }
-            stored.transferTo(
-                    from, last.segmentEnd() - from, new Decrypting(out, key, sizes, first, streamKey, length));
+            stored.transferTo(from, last.segmentEnd() - from, new Decrypting(out, key, sizes, first, cipher, length));
         }
 
         /** Finds the segment that holds a plain byte. */
@@ -214,20 +196,25 @@ final class EncryptedStream {
         private int stream;
         private long segment;
         /** Null: the salt of the next stream comes first. */
-        private SecretKey key;
+        private FrameCipher cipher;
 
         private long skip;
         private long left;
 
-        /** @param key of the stream in which the bytes begin; null: its salt is the first that will be written */
+        /** @param cipher of the stream in which the bytes begin; null: its salt is the first that will be written */
         Decrypting(
-                OutputStream out, ObjectKey objectKey, List<Long> sizes, Position first, SecretKey key, long length) {
+                OutputStream out,
+                ObjectKey objectKey,
+                List<Long> sizes,
+                Position first,
+                FrameCipher cipher,
+                long length) {
             this.out = out;
             this.objectKey = objectKey;
             this.sizes = sizes;
             this.stream = first.stream();
             this.segment = first.segment();
-            this.key = key;
+            this.cipher = cipher;
             this.skip = first.inSegment();
             this.left = length;
         }
@@ -256,26 +243,19 @@ final class EncryptedStream {
 
         /** Size of the salt or segment that is being gathered. */
         private int unitBytes() {
-            return key == null
+            return cipher == null
                     ? SALT_BYTES
                     : (int) Math.min(SEGMENT_BYTES, sizes.get(stream) - segment * SEGMENT_BYTES) + TAG_BYTES;
         }
 
         private void takeUnit(int bytes) throws IOException {
-            if (key == null) {
-                key = objectKey.streamKey(Arrays.copyOf(encrypted, SALT_BYTES));
+            if (cipher == null) {
+                cipher = objectKey.streamCipher(Arrays.copyOf(encrypted, SALT_BYTES));
                 return;
             }
             boolean last = segment == segments(sizes.get(stream)) - 1;
-            int n;
-            try {
-                n = cipher(Cipher.DECRYPT_MODE, key, segment, last).doFinal(encrypted, 0, bytes, plain);
-            } catch (GeneralSecurityException e) {
-                throw new IllegalStateException(
-                        "segment " + segment + " of stream " + stream
-                                + " fails its authentication: the stored bytes were changed other than by S3",
-                        e);
-            }
+            cipher.decrypt(segment, last, ByteBuffer.wrap(encrypted, 0, bytes), ByteBuffer.wrap(plain));
+            int n = bytes - TAG_BYTES;
             int from = (int) Math.min(skip, n);
             int length = (int) Math.min(left, n - from);
             skip -= from;
@@ -285,7 +265,7 @@ final class EncryptedStream {
             if (last) {
                 stream++;
                 segment = 0;
-                key = null;
+                cipher = null;
             }
         }
     }

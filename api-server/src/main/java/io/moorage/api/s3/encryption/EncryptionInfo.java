@@ -27,7 +27,9 @@ public record EncryptionInfo(Kind kind, String keyId, byte[] wrappedKey, List<Lo
         /** The client's (SSE-C). */
         CUSTOMER,
         /** The cluster's (SSE-S3). */
-        CLUSTER
+        CLUSTER,
+        /** One of the cluster's that the client may name (SSE-KMS). */
+        KMS
     }
 
     public EncryptionInfo {

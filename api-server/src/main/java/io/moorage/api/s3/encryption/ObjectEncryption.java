@@ -6,6 +6,8 @@ import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.client.EntryReader;
+import io.moorage.crds.BucketTypes.DefaultEncryption;
+import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
 import java.io.InputStream;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Encrypts new objects and parts, and decrypts stored ones for requests that bring the right key. A request that asks
@@ -21,6 +24,9 @@ import java.util.Optional;
 public final class ObjectEncryption {
     private static final String SSE = "x-amz-server-side-encryption";
     private static final String AES256 = "AES256";
+    private static final String KMS = "aws:kms";
+    private static final String KEY_ID = SSE + "-aws-kms-key-id";
+    private static final Set<String> HEADERS = Set.of(SSE, KEY_ID, SSE + "-bucket-key-enabled");
 
     private final ClusterKeys clusterKeys;
 
@@ -59,23 +65,67 @@ public final class ObjectEncryption {
         }
     }
 
-    /** @throws S3Exception NotImplemented if the cluster has no key */
-    public void requireClusterKey() {
-        if (clusterKeys.current().isEmpty()) {
-            throw S3Exception.notImplemented("Server-side encryption with a key of the cluster needs one: set"
-                    + " s3.encryption-keys-file of the API server, or encrypt with a key of your own (SSE-C).");
+    /**
+     * How a bucket encrypts objects whose requests do not say it.
+     *
+     * @param setting null: it does not
+     */
+    public record BucketDefault(DefaultEncryption setting, boolean isVolumeEncrypted) {
+        public BucketDefault {
+            setting = setting == null && isVolumeEncrypted
+                    ? new DefaultEncryption(EncryptionAlgorithm.AES256, null, false)
+                    : setting;
         }
+
+        /** Whether the encryption of the volume is all that the default asks for. */
+        boolean usesKeyOfVolume() {
+            return isVolumeEncrypted && setting.keyId() == null;
+        }
+
+        /** Returns the response headers for objects that have no encryption of their own. */
+        public Map<String, String> responseHeaders(Headers request) {
+            boolean hasCustomerKey =
+                    request.first(CustomerKey.OBJECT_PREFIX + "algorithm").isPresent();
+            return isVolumeEncrypted && !hasCustomerKey ? Map.of(SSE, name(setting.algorithm())) : Map.of();
+        }
+    }
+
+    /** Returns the name of an algorithm in headers and documents. */
+    public static String name(EncryptionAlgorithm algorithm) {
+        return algorithm == EncryptionAlgorithm.KMS ? KMS : AES256;
+    }
+
+    /** @throws S3Exception if the key of a bucket's default does not exist */
+    public void checkKey(BucketDefault wanted) {
+        if (!wanted.usesKeyOfVolume()) {
+            keyName(Optional.ofNullable(wanted.setting().keyId()));
+        }
+    }
+
+    /** Finds a key of the cluster. @param keyId its name, or an ARN or alias that ends with it; empty: the first key */
+    private String keyName(Optional<String> keyId) {
+        String first = clusterKeys
+                .current()
+                .orElseThrow(() -> S3Exception.notImplemented(
+                        "Server-side encryption with a key of the cluster needs one: set s3.encryption-keys-file of the API server,"
+                                + " use an encrypted volume, or encrypt with a key of your own (SSE-C)."));
+        String name = keyId.map(id -> id.substring(id.lastIndexOf('/') + 1)).orElse(first);
+        if (clusterKeys.find(name).isEmpty()) {
+            throw new S3Exception(
+                    S3ErrorCode.KMS_NOT_FOUND,
+                    "The cluster has no key '" + name + "': add it to s3.encryption-keys-file, or omit the key id.");
+        }
+        return name;
     }
 
     /**
      * Chooses the encryption of a new object.
      *
-     * @param byDefault whether the bucket encrypts objects whose requests do not ask for it
-     * @return empty: the object is not encrypted
+     * @return empty: the object needs no encryption of its own
      * @throws S3Exception if the headers are malformed, contradict each other, or ask for an unsupported key or
      *     algorithm
      */
-    public Optional<Encryptor> forObject(Headers headers, boolean byDefault) {
+    public Optional<Encryptor> forObject(Headers headers, BucketDefault bucket) {
         Optional<CustomerKey> customer = CustomerKey.ofObject(headers);
         Optional<String> algorithm = algorithm(headers);
         if (customer.isPresent()) {
@@ -86,39 +136,46 @@ public final class ObjectEncryption {
                         SSE,
                         algorithm.get());
             }
-            return Optional.of(encryptor(
-                    Kind.CUSTOMER, "", customer.get().bytes(), customer.get().responseHeaders()));
+            return Optional.of(encryptor(Kind.CUSTOMER, "", customer.get().bytes(), customer));
         }
-        if (algorithm.isEmpty() && !byDefault) {
-            return Optional.empty();
+        Optional<String> usual = Optional.ofNullable(bucket.setting()).map(setting -> name(setting.algorithm()));
+        Optional<String> keyId = headers.first(KEY_ID);
+        if (keyId.isEmpty() && (algorithm.isEmpty() || algorithm.equals(usual))) {
+            if (usual.isEmpty() || bucket.usesKeyOfVolume()) {
+                return Optional.empty();
+            }
+            keyId = Optional.ofNullable(bucket.setting().keyId());
         }
-        requireClusterKey();
-        String keyId = clusterKeys.current().orElseThrow();
-        return Optional.of(
-                encryptor(Kind.CLUSTER, keyId, clusterKeys.find(keyId).orElseThrow(), Map.of(SSE, AES256)));
+        Kind kind = algorithm.or(() -> usual).orElseThrow().equals(KMS) ? Kind.KMS : Kind.CLUSTER;
+        String name = keyName(keyId);
+        return Optional.of(encryptor(kind, name, clusterKeys.find(name).orElseThrow(), Optional.empty()));
     }
 
-    private static Encryptor encryptor(Kind kind, String keyId, byte[] wrappingKey, Map<String, String> headers) {
+    private static Encryptor encryptor(Kind kind, String keyId, byte[] wrappingKey, Optional<CustomerKey> customer) {
         ObjectKey key = ObjectKey.random();
-        return new Encryptor(new EncryptionInfo(kind, keyId, key.wrap(wrappingKey), List.of()), key, headers);
+        EncryptionInfo info = new EncryptionInfo(kind, keyId, key.wrap(wrappingKey), List.of());
+        return new Encryptor(info, key, responseHeaders(info, customer));
     }
 
-    /** The requested algorithm, which can only be AES256. */
+    /** The requested algorithm: AES256 or aws:kms. */
     private static Optional<String> algorithm(Headers headers) {
         for (String name : headers.names()) {
             String lower = name.toLowerCase(Locale.ROOT);
-            if (lower.startsWith(SSE) && !lower.equals(SSE) && !lower.startsWith(CustomerKey.OBJECT_PREFIX)) {
-                throw S3Exception.notImplemented(
-                        "There is no key management service: omit " + lower + " and encrypt with AES256.");
+            if (lower.startsWith(SSE) && !HEADERS.contains(lower) && !lower.startsWith(CustomerKey.OBJECT_PREFIX)) {
+                throw S3Exception.notImplemented("The header " + lower + " is not implemented; omit it.");
             }
         }
         Optional<String> algorithm = headers.first(SSE);
+        Optional<String> keyId = headers.first(KEY_ID);
+        if (keyId.isPresent()
+                && algorithm.filter(value -> value.startsWith(KMS)).isEmpty()) {
+            throw S3Exception.invalidArgument("A key id needs the header " + SSE + ": " + KMS, KEY_ID, keyId.get());
+        }
         algorithm.ifPresent(value -> {
-            if (value.startsWith("aws:")) {
-                throw S3Exception.notImplemented("There is no key management service: " + SSE + " '" + value
-                        + "' is not available; encrypt with AES256.");
+            if (value.startsWith("aws:") && !value.equals(KMS)) {
+                throw S3Exception.notImplemented(SSE + " '" + value + "' is not implemented; use AES256 or aws:kms.");
             }
-            if (!value.equals(AES256)) {
+            if (!value.equals(AES256) && !value.equals(KMS)) {
                 throw new S3Exception(S3ErrorCode.INVALID_ENCRYPTION_ALGORITHM)
                         .with("ArgumentName", SSE)
                         .with("ArgumentValue", value);
@@ -159,9 +216,11 @@ public final class ObjectEncryption {
 
     /** @param customer key of the request */
     public static Map<String, String> responseHeaders(EncryptionInfo info, Optional<CustomerKey> customer) {
-        return info.kind() == Kind.CLUSTER
-                ? Map.of(SSE, AES256)
-                : customer.map(CustomerKey::responseHeaders).orElse(Map.of());
+        return switch (info.kind()) {
+            case CLUSTER -> Map.of(SSE, AES256);
+            case KMS -> Map.of(SSE, KMS, KEY_ID, info.keyId());
+            case CUSTOMER -> customer.map(CustomerKey::responseHeaders).orElse(Map.of());
+        };
     }
 
     /**
@@ -240,8 +299,8 @@ public final class ObjectEncryption {
         if (source.get().kind() != copy.get().info().kind()) {
             return false;
         }
-        return source.get().kind() == Kind.CLUSTER
-                ? clusterKeys.current().filter(source.get().keyId()::equals).isPresent()
+        return source.get().kind() != Kind.CUSTOMER
+                ? source.get().keyId().equals(copy.get().info().keyId())
                 : CustomerKey.ofObject(headers).equals(CustomerKey.ofCopySource(headers));
     }
 }

@@ -1,5 +1,6 @@
 package io.moorage.api.s3.encryption;
 
+import io.moorage.client.form.FrameCipher;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
@@ -9,7 +10,6 @@ import java.util.Optional;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.Mac;
-import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -19,8 +19,8 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public final class ObjectKey {
     static final int SALT_BYTES = 32;
-    static final int TAG_BITS = 128;
-    static final int NONCE_BYTES = 12;
+    private static final int TAG_BITS = 128;
+    private static final int NONCE_BYTES = 12;
     private static final int KEY_BYTES = 32;
     private static final int ETAG_BYTES = 16;
     private static final String HMAC = "HmacSHA256";
@@ -80,8 +80,8 @@ public final class ObjectKey {
         return cipher;
     }
 
-    SecretKey streamKey(byte[] salt) {
-        return new SecretKeySpec(derive(bytes, "moorage stream", salt), "AES");
+    FrameCipher streamCipher(byte[] salt) {
+        return new FrameCipher(derive(bytes, "moorage stream", salt));
     }
 
     /**

@@ -86,6 +86,7 @@ public enum S3ErrorCode {
             400,
             "The write offset value that you specified does not match the current object size."),
     KEY_TOO_LONG("KeyTooLongError", 400, "Your key is too long"),
+    KMS_NOT_FOUND("KMS.NotFoundException", 400, "The key does not exist"),
     MALFORMED_ACL(
             "MalformedACLError",
             400,

@@ -62,7 +62,7 @@ public final class UploadParts {
         ObjectWrites.checkLength(content.body());
         PutOptions options = new PutOptions(
                 upload.directory() + Upload.partName(number),
-                "",
+                upload.record().entry().getContentType(),
                 List.of(),
                 Precondition.getDefaultInstance(),
                 () -> {
@@ -70,7 +70,8 @@ public final class UploadParts {
                     return content.digests();
                 },
                 () -> content.attributes(attributes(content.facts())),
-                ObjectLock.getDefaultInstance());
+                ObjectLock.getDefaultInstance(),
+                (number - 1) * Math.max(0, content.storedLength()));
         bucket.store().hidden().put(options, content.stored(), content.storedLength(), bucket.options());
         content.encryptor().ifPresent(used -> used.responseHeaders().forEach(exchange::setHeader));
         exchange.setHeader("ETag", '"' + content.etag() + '"');
@@ -175,6 +176,7 @@ public final class UploadParts {
         private final Upload upload;
         private final String key;
         private final ByteRange range;
+        private final long position;
         private final RunningChecksum md5 = RunningChecksum.of("MD5");
         private final Optional<RunningChecksum> checksum;
         private final List<RunningChecksum> checksums = new ArrayList<>(List.of(md5));
@@ -183,6 +185,7 @@ public final class UploadParts {
             this.upload = upload;
             this.key = upload.directory() + Upload.partName(number);
             this.range = range;
+            this.position = (number - 1) * range.getLength();
             this.checksum = upload.checksum().map(choice -> choice.algorithm().start());
             checksum.ifPresent(checksums::add);
         }
@@ -215,7 +218,7 @@ public final class UploadParts {
                 byte[][] plainMd5 = {null};
                 PutOptions options = new PutOptions(
                         key,
-                        "",
+                        upload.record().entry().getContentType(),
                         List.of(),
                         Precondition.getDefaultInstance(),
                         () -> {
@@ -228,7 +231,8 @@ public final class UploadParts {
                             ContentFacts facts = UploadedContent.facts(encryptor, facts(), etag);
                             return UploadedContent.attributes(encryptor, List.of(range.getLength()), attributes(facts));
                         },
-                        ObjectLock.getDefaultInstance());
+                        ObjectLock.getDefaultInstance(),
+                        position);
                 return upload.bucket()
                         .store()
                         .hidden()

@@ -89,7 +89,7 @@ public final class FormUploads {
         NewObject object = NewObject.of(headers);
         UploadedContent content = new UploadedContent(
                 UploadBody.open(form, headers, Payload.UNSIGNED, Optional.empty()),
-                encryption.forObject(headers, bucket.isEncryptedByDefault()));
+                encryption.forObject(headers, bucket.defaultEncryption()));
         PutOptions options = new PutOptions(
                 exchange.key(),
                 object.contentType(),

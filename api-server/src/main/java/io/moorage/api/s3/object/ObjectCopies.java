@@ -55,7 +55,7 @@ public final class ObjectCopies {
         StoredObject original = source.find(exchange);
         Optional<EncryptionInfo> encrypted =
                 encryption.check(original.entry(), CustomerKey.ofCopySource(exchange.headers()));
-        Optional<Encryptor> encryptor = encryption.forObject(exchange.headers(), bucket.isEncryptedByDefault());
+        Optional<Encryptor> encryptor = encryption.forObject(exchange.headers(), bucket.defaultEncryption());
         boolean replaceMetadata = isReplace(exchange, "x-amz-metadata-directive");
         boolean replaceTags = isReplace(exchange, "x-amz-tagging-directive");
         NewObject requested = NewObject.of(exchange.headers());

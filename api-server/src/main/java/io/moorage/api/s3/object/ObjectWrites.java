@@ -33,7 +33,7 @@ public final class ObjectWrites {
 
     public void put(S3Exchange exchange, Bucket bucket) throws IOException {
         NewObject object = NewObject.of(exchange.headers());
-        Optional<Encryptor> encryptor = encryption.forObject(exchange.headers(), bucket.isEncryptedByDefault());
+        Optional<Encryptor> encryptor = encryption.forObject(exchange.headers(), bucket.defaultEncryption());
         UploadBody body = exchange.body(Optional.empty());
         checkLength(body);
         WriteConditions conditions = WriteConditions.of(exchange.headers());

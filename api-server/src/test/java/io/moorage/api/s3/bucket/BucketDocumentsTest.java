@@ -11,7 +11,9 @@ import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.lifecycle.LifecycleDocument;
+import io.moorage.crds.BucketTypes.DefaultEncryption;
 import io.moorage.crds.BucketTypes.DefaultRetention;
+import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.crds.BucketTypes.LockMode;
 import io.moorage.crds.BucketTypes.ObjectLocking;
 import io.moorage.crds.BucketTypes.PublicAccessBlock;
@@ -67,7 +69,9 @@ class BucketDocumentsTest {
         assertGolden(
                 "GetPublicAccessBlock",
                 BucketDocuments.publicAccessBlock(new PublicAccessBlock(true, false, true, false)));
-        assertGolden("GetBucketEncryption", BucketDocuments.encryption(true));
+        assertGolden(
+                "GetBucketEncryption",
+                BucketDocuments.encryption(new DefaultEncryption(EncryptionAlgorithm.AES256, null, true)));
         assertGolden("GetBucketOwnershipControls", BucketDocuments.ownership("BucketOwnerEnforced"));
         assertGolden("GetBucketPolicyStatus", BucketDocuments.policyStatus(true));
         assertGolden("GetBucketRequestPayment", BucketDocuments.requestPayment());
@@ -142,8 +146,9 @@ class BucketDocumentsTest {
         String sse =
                 "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>%s</SSEAlgorithm>"
                         + "</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
-        assertThat(BucketDocuments.encryption(stream(sse.formatted("AES256")))).isFalse();
-        assertThat(refused(sse.formatted("aws:kms"), BucketDocuments::encryption))
+        assertThat(BucketDocuments.encryption(stream(sse.formatted("AES256"))).bucketKeyEnabled())
+                .isFalse();
+        assertThat(refused(sse.formatted("aws:kms:dsse"), BucketDocuments::encryption))
                 .isEqualTo(S3ErrorCode.NOT_IMPLEMENTED);
         assertThat(refused(sse.formatted("ROT13"), BucketDocuments::encryption)).isEqualTo(S3ErrorCode.MALFORMED_XML);
         String ownership = "<OwnershipControls><Rule><ObjectOwnership>%s</ObjectOwnership></Rule></OwnershipControls>";

@@ -83,7 +83,7 @@ class FormerBucketsTest {
                         "alice",
                         "eu-central-1",
                         Map.of("a", "b"),
-                        new DefaultEncryption(EncryptionAlgorithm.AES256, false),
+                        new DefaultEncryption(EncryptionAlgorithm.AES256, null, false),
                         new PublicAccessBlock(false, false, true, false),
                         ObjectOwnership.BUCKET_OWNER_ENFORCED));
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.moorage.api.s3.body.PartSizes;
 import io.moorage.client.EntryReader;
+import io.moorage.client.MoorageException;
 import io.moorage.protocol.v1.Entry;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -67,7 +68,7 @@ class EncryptedStreamProperties {
         stored[random.nextInt(stored.length)] ^= (byte) (1 << random.nextInt(8));
         EncryptedStream.DecryptingReader reader =
                 new EncryptedStream.DecryptingReader(reader(stored), key, List.of((long) bytes.length));
-        assertThatThrownBy(() -> read(reader, 0, bytes.length)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> read(reader, 0, bytes.length)).isInstanceOf(MoorageException.class);
     }
 
     @Example
@@ -83,11 +84,11 @@ class EncryptedStreamProperties {
                         new EncryptedStream.DecryptingReader(reader(swapped), key, List.of(3L * SEGMENT)),
                         0,
                         3 * SEGMENT))
-                .isInstanceOf(IllegalStateException.class);
+                .isInstanceOf(MoorageException.class);
         byte[] cut = Arrays.copyOf(stored, stored.length - encrypted);
         assertThatThrownBy(() -> read(
                         new EncryptedStream.DecryptingReader(reader(cut), key, List.of(2L * SEGMENT)), 0, 2 * SEGMENT))
-                .isInstanceOf(IllegalStateException.class);
+                .isInstanceOf(MoorageException.class);
     }
 
     @Example
@@ -97,7 +98,7 @@ class EncryptedStreamProperties {
                 .isEmpty();
         stored[stored.length - 1]++;
         assertThatThrownBy(() -> read(new EncryptedStream.DecryptingReader(reader(stored), key, List.of(0L)), 0, 0))
-                .isInstanceOf(IllegalStateException.class);
+                .isInstanceOf(MoorageException.class);
     }
 
     @Example

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.moorage.api.config.ClusterKeys;
+import io.moorage.api.s3.encryption.ObjectEncryption.BucketDefault;
 import io.moorage.api.s3.encryption.ObjectEncryption.Encryptor;
 import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
+import io.moorage.crds.BucketTypes.DefaultEncryption;
+import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.protocol.v1.Entry;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -22,30 +25,47 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ObjectEncryptionTest {
     private static final String OWN = CustomerKey.OBJECT_PREFIX;
     private static final byte[] KEY = new byte[32];
+    private static final BucketDefault NONE = new BucketDefault(null, false);
+    private static final BucketDefault AES256 =
+            new BucketDefault(new DefaultEncryption(EncryptionAlgorithm.AES256, null, false), false);
     private final ObjectEncryption without = new ObjectEncryption(ClusterKeys.NONE);
     private final ObjectEncryption with =
             new ObjectEncryption(keys("b " + base64(ObjectKey.randomBytes(32)), "a " + base64(KEY)));
 
     @ParameterizedTest
     @CsvSource({
-        "aws:kms,   NOT_IMPLEMENTED",
+        "aws:kms:dsse,   NOT_IMPLEMENTED",
         "aws:fsx,   NOT_IMPLEMENTED",
         "AES128,    INVALID_ENCRYPTION_ALGORITHM",
         "aes256,    INVALID_ENCRYPTION_ALGORITHM"
     })
-    void onlyAes256IsTaken(String algorithm, S3ErrorCode code) {
+    void unknownAlgorithmsAreRefused(String algorithm, S3ErrorCode code) {
         assertThat(refusal(with, Headers.of("x-amz-server-side-encryption", algorithm)))
                 .isEqualTo(code);
+    }
+
+    @Test
+    void encryptedVolumeNeedsNoOtherKeyUnlessARequestNamesOne() {
+        BucketDefault volume = new BucketDefault(null, true);
+        String header = "x-amz-server-side-encryption";
+        assertThat(without.forObject(Headers.of(header, "AES256"), volume)).isEmpty();
+        assertThat(volume.responseHeaders(Headers.of())).containsEntry(header, "AES256");
+        assertThat(with.forObject(Headers.of(header, "aws:kms", header + "-aws-kms-key-id", "alias/a"), volume)
+                        .orElseThrow()
+                        .info()
+                        .keyId())
+                .isEqualTo("a");
     }
 
     @Test
     void encryptionFailsWithoutAKey() {
         assertThat(refusal(without, Headers.of("x-amz-server-side-encryption", "AES256")))
                 .isEqualTo(S3ErrorCode.NOT_IMPLEMENTED);
-        assertThatThrownBy(() -> without.forObject(Headers.of(), true)).hasMessageContaining("s3.encryption-keys-file");
+        assertThatThrownBy(() -> without.forObject(Headers.of(), AES256))
+                .hasMessageContaining("s3.encryption-keys-file");
         assertThat(refusal(with, Headers.of("x-amz-server-side-encryption-aws-kms-key-id", "k")))
-                .isEqualTo(S3ErrorCode.NOT_IMPLEMENTED);
-        assertThat(without.forObject(Headers.of(), false)).isEmpty();
+                .isEqualTo(S3ErrorCode.INVALID_ARGUMENT);
+        assertThat(without.forObject(Headers.of(), NONE)).isEmpty();
     }
 
     @Test
@@ -76,7 +96,7 @@ class ObjectEncryptionTest {
                                 "x-amz-server-side-encryption",
                                 "AES256")))
                 .isEqualTo(S3ErrorCode.INVALID_ARGUMENT);
-        assertThat(with.forObject(customer(key, md5), true).orElseThrow().responseHeaders())
+        assertThat(with.forObject(customer(key, md5), AES256).orElseThrow().responseHeaders())
                 .containsEntry(OWN + "key-MD5", md5)
                 .doesNotContainValue(key);
     }
@@ -85,7 +105,7 @@ class ObjectEncryptionTest {
     void errorsNeverContainTheKey() throws Exception {
         String secret = base64(new byte[] {1, 2, 3, 4, 5, 6, 7, 8, 9});
         S3Exception refused =
-                catchThrowableOfType(S3Exception.class, () -> with.forObject(customer(secret, md5(KEY)), false));
+                catchThrowableOfType(S3Exception.class, () -> with.forObject(customer(secret, md5(KEY)), NONE));
         assertThat(refused.getMessage() + refused.elements()).doesNotContain(secret);
         assertThat(CustomerKey.ofObject(customer(base64(KEY), md5(KEY))).toString())
                 .doesNotContain(base64(KEY));
@@ -100,7 +120,7 @@ class ObjectEncryptionTest {
         Headers headers = customer(base64(KEY), md5(KEY));
         Optional<CustomerKey> right = CustomerKey.ofObject(headers);
         byte[] other = ObjectKey.randomBytes(32);
-        Entry entry = entry(with.forObject(headers, false).orElseThrow());
+        Entry entry = entry(with.forObject(headers, NONE).orElseThrow());
         assertThat(with.check(entry, right)).isPresent();
         assertThat(refusalOfRead(entry, Optional.empty())).isEqualTo(S3ErrorCode.INVALID_REQUEST);
         assertThat(refusalOfRead(entry, CustomerKey.ofObject(customer(base64(other), md5(other)))))
@@ -113,13 +133,13 @@ class ObjectEncryptionTest {
     @Test
     void objectsOfOldClusterKeysCanBeRead() {
         ObjectEncryption before = new ObjectEncryption(keys("a " + base64(KEY)));
-        Entry entry = entry(before.forObject(Headers.of(), true).orElseThrow());
+        Entry entry = entry(before.forObject(Headers.of(), AES256).orElseThrow());
         assertThat(with.check(entry, Optional.empty()).orElseThrow().keyId()).isEqualTo("a");
-        assertThat(with.forObject(Headers.of(), true).orElseThrow().info().keyId())
+        assertThat(with.forObject(Headers.of(), AES256).orElseThrow().info().keyId())
                 .isEqualTo("b");
         assertThatThrownBy(() -> without.check(entry, Optional.empty())).hasMessageContaining("'a'");
         // A copy is encrypted with the new key.
-        Optional<Encryptor> wanted = with.forObject(Headers.of(), true);
+        Optional<Encryptor> wanted = with.forObject(Headers.of(), AES256);
         assertThat(with.canShareBytes(with.check(entry, Optional.empty()), Headers.of(), wanted))
                 .isFalse();
     }
@@ -147,7 +167,7 @@ class ObjectEncryptionTest {
     }
 
     private static S3ErrorCode refusal(ObjectEncryption encryption, Headers headers) {
-        return catchThrowableOfType(S3Exception.class, () -> encryption.forObject(headers, false))
+        return catchThrowableOfType(S3Exception.class, () -> encryption.forObject(headers, NONE))
                 .code();
     }
 

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Background work on the extents that groups store for each other's volumes: delivers releases, audits every group every 6 hours and
- * after a recovery, and moves extents to emptier disks. At most one task runs for each cluster. All of it may be interrupted and
+ * after a recovery, and moves extents to emptier disks. At most one such task runs for each cluster, beside its {@link RewriteTask}. All of it may be interrupted and
  * repeated, so that nothing but the progress is kept here. Thread-safe.
  */
 public final class ExtentTasks {
@@ -49,7 +49,8 @@ public final class ExtentTasks {
     /** By the UID of the cluster. */
     private final Map<String, State> states = new ConcurrentHashMap<>();
 
-    private static final class State {
+    private final class State {
+        private final RewriteTask rewrites = new RewriteTask(clock);
         private final Map<GroupId, Instant> audited = new HashMap<>();
         private final Map<GroupId, Instant> exhausted = new HashMap<>();
         private Set<GroupId> formerGroups = Set.of();
@@ -85,6 +86,17 @@ public final class ExtentTasks {
         boolean checkPlaces = mayMove && isPlaceCheckDue(state);
         if (move.isEmpty() && !state.isMoving) {
             state.rebalancing = null;
+        }
+        if (mayMove && state.rewrites.isDue()) {
+            tasks.startSlow(
+                    cluster.getMetadata().getUid() + "/rewrites",
+                    "StorageCluster " + cluster.getMetadata().getName() + ": rewriting extents",
+                    () -> state.rewrites.run(client, snapshot, () -> state.bytesPerSecond),
+                    () -> {
+                        if (state.rewrites.isDue()) {
+                            onEnd.run();
+                        }
+                    });
         }
         if (hasReleases || audit.isPresent() || move.isPresent() || checkPlaces) {
             tasks.startSlow(

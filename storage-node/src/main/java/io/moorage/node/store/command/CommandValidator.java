@@ -2,6 +2,7 @@ package io.moorage.node.store.command;
 
 import com.google.protobuf.ByteString;
 import io.moorage.protocol.Crc32c;
+import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Compose;
@@ -10,10 +11,12 @@ import io.moorage.protocol.v1.Copy;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ExtentList;
 import io.moorage.protocol.v1.GrantLease;
 import io.moorage.protocol.v1.HoldExtents;
 import io.moorage.protocol.v1.JoinExtents;
 import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReleaseExtents;
@@ -127,11 +130,12 @@ public final class CommandValidator {
             case CONFIRM_RELEASES -> checkGroupId(command.getConfirmReleases().getGroupId());
             case MOVE_EXTENTS -> {
                 checkCount(command.getMoveExtents().getExtentsCount(), StoreLimits.MAX_HELD_EXTENTS);
-                command.getMoveExtents()
-                        .getExtentsList()
+                command.getMoveExtents().getExtentsList().stream()
+                        .filter(moved -> moved.hasTo() || !moved.hasForm())
                         .forEach(moved -> checkGroupId(moved.getTo().getGroupId()));
             }
             case SET_REPLICATION -> checkReplication(command.getSetReplication().getState());
+            case CLAIM_CHUNKS -> checkCount(command.getClaimChunks().getHashesCount(), StoreLimits.MAX_HELD_EXTENTS);
             case JOIN_EXTENTS -> checkJoin(command.getJoinExtents(), hidden);
             case DELETE_VOLUME, BARRIER, VERIFY_STATE, SET_CLOSED, RAISE_FORMAT, KEEP_LEASE_ALIVE, REVOKE_LEASE -> {}
             case OPERATION_NOT_SET ->
@@ -142,6 +146,9 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
+        if (usesForms(command)) {
+            return 7;
+        }
         if (command.hasStartClone()
                 || command.hasContinueClone()
                 || command.hasSetReplication()
@@ -166,6 +173,29 @@ public final class CommandValidator {
                     default -> false;
                 };
         return needsFormat3 ? 3 : 2;
+    }
+
+    /** A volume may ask for compression and deduplication in any format, and gets them later. Encryption cannot wait. */
+    private static boolean usesForms(Command command) {
+        return switch (command.getOperationCase()) {
+            case CREATE_VOLUME -> command.getCreateVolume().getSpec().getForm().getKeyGeneration() != 0;
+            case UPDATE_VOLUME -> command.getUpdateVolume().getSpec().getForm().getKeyGeneration() != 0;
+            case START_CLONE -> command.getStartClone().getSpec().getForm().getKeyGeneration() != 0;
+            case PUT -> hasForms(command.getPut().getContent().getStored());
+            case APPEND -> hasForms(command.getAppend().getContent().getStored());
+            case JOIN_EXTENTS -> hasForms(command.getJoinExtents().getJoined());
+            case MOVE_EXTENTS ->
+                command.getMoveExtents().getExtentsList().stream().anyMatch(MovedExtent::hasForm);
+            case HOLD_EXTENTS ->
+                command.getHoldExtents().getExtentsList().stream()
+                        .anyMatch(extent -> extent.getStoredLength() > StoreLimits.MAX_EXTENT_BYTES);
+            case CLAIM_CHUNKS -> true;
+            default -> false;
+        };
+    }
+
+    private static boolean hasForms(ExtentList extents) {
+        return extents.getExtentsList().stream().anyMatch(Extent::hasForm);
     }
 
     private static boolean isNewKind(VolumeSpec spec) {
@@ -283,8 +313,14 @@ public final class CommandValidator {
         if (!extent.getGroupId().isEmpty()) {
             checkGroupId(extent.getGroupId());
         }
+        if (ExtentForms.isChunk(extent)
+                && (extent.getForm().getChunkHash().size() != StoreLimits.CHUNK_HASH_BYTES
+                        || extent.getLength() != extent.getStoredLength())) {
+            throw Refusal.invalid(
+                    "a chunk must be a whole extent, with a hash of " + StoreLimits.CHUNK_HASH_BYTES + " bytes");
+        }
         if (extent.getInline()
-                || StoreLimits.isInlineId(extent.getIdLow())
+                || StoreLimits.isInlineId(extent.getIdLow()) && !ExtentForms.isChunkReference(extent)
                 || extent.getLength() <= 0
                 || extent.getOffset() < 0
                 || extent.getStoredLength() > StoreLimits.MAX_EXTENT_BYTES
@@ -438,7 +474,7 @@ public final class CommandValidator {
     private static void checkStoredExtent(Extent extent) {
         if (StoreLimits.isInlineId(extent.getIdLow())
                 || extent.getStoredLength() <= 0
-                || extent.getStoredLength() > StoreLimits.MAX_EXTENT_BYTES) {
+                || extent.getStoredLength() > StoreLimits.MAX_ENCODED_EXTENT_BYTES) {
             throw Refusal.invalid("an extent has a stored length of " + extent.getStoredLength()
                     + " bytes or the id of an inline one");
         }

@@ -2,12 +2,14 @@ package io.moorage.node.store.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.protocol.v1.ClaimChunks;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ContinueClone;
 import io.moorage.protocol.v1.CopyAsOf;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.CreateVolume;
 import io.moorage.protocol.v1.Delete;
+import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.KvGet;
 import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.Put;
@@ -70,6 +72,24 @@ class RequiredFormatTest {
                         Command.newBuilder().setSetReplication(SetReplication.getDefaultInstance()),
                         Command.newBuilder().setFence(1).setPut(Put.newBuilder().setKey("a"))))
                 .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 6);
+    }
+
+    @Test
+    void formsNeedFormat7() {
+        Command.Builder put = Command.newBuilder();
+        put.getPutBuilder()
+                .getContentBuilder()
+                .getStoredBuilder()
+                .addExtentsBuilder()
+                .getFormBuilder();
+        assertThat(Stream.of(
+                        put.build(),
+                        create(VolumeSpec.newBuilder()
+                                .setForm(FormPolicy.newBuilder().setKeyGeneration(1))),
+                        Command.newBuilder()
+                                .setClaimChunks(ClaimChunks.getDefaultInstance())
+                                .build()))
+                .allMatch(command -> CommandValidator.requiredFormat(command) == 7);
     }
 
     @Test

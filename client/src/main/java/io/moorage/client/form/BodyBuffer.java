@@ -1,0 +1,77 @@
+package io.moorage.client.form;
+
+import io.moorage.client.BodyLengthException;
+import java.io.IOException;
+import java.io.InputStream;
+
+/**
+ * The next bytes of a body. Checks its announced length. Reads one byte more than it is asked for, because the last frame of an extent
+ * must know that it is the last. Not thread-safe.
+ */
+public final class BodyBuffer {
+    private final InputStream body;
+    private final long announced;
+    private byte[] bytes = new byte[0];
+    private int start;
+    private int end;
+    private long consumed;
+    private boolean hasEnded;
+
+    /** @param announced length, or -1 if unknown */
+    public BodyBuffer(InputStream body, long announced) {
+        this.body = body;
+        this.announced = announced;
+    }
+
+    /**
+     * Makes bytes available at {@link #offset}, and returns their number: fewer than wanted only at the end of the body.
+     *
+     * @throws BodyLengthException if the body has another length than announced
+     */
+    public int fill(int wanted) throws IOException {
+        int needed = (int) Math.min(wanted, remaining()) + 1;
+        if (!hasEnded && end - start < needed) {
+            byte[] next = bytes.length < needed ? new byte[needed] : bytes;
+            System.arraycopy(bytes, start, next, 0, end - start);
+            bytes = next;
+            end -= start;
+            start = 0;
+            end += body.readNBytes(bytes, end, needed - end);
+            hasEnded = end < needed;
+            long read = consumed + end;
+            if (announced >= 0 && (read > announced || hasEnded && read < announced)) {
+                throw new BodyLengthException("length mismatch: " + announced + " bytes were announced, but "
+                        + (read > announced ? "more" : read) + " came; nothing was stored");
+            }
+        }
+        return Math.min(wanted, end - start);
+    }
+
+    /** Whether the body ends after so many of the available bytes. */
+    public boolean endsAfter(int length) {
+        return hasEnded && start + length == end;
+    }
+
+    public byte[] bytes() {
+        return bytes;
+    }
+
+    public int offset() {
+        return start;
+    }
+
+    /** Drops available bytes. */
+    public void consume(int length) {
+        start += length;
+        consumed += length;
+    }
+
+    public long consumed() {
+        return consumed;
+    }
+
+    /** Returns the number of bytes that are not consumed; {@link Long#MAX_VALUE} while it is unknown. */
+    public long remaining() {
+        return hasEnded ? end - start : announced < 0 ? Long.MAX_VALUE : announced - consumed;
+    }
+}

@@ -1,0 +1,88 @@
+package io.moorage.client.form;
+
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import io.moorage.protocol.StoreLimits;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+
+/**
+ * Cuts content into chunks where its bytes say so, so that an insertion changes only the chunks around it: FastCDC with normalization
+ * level 2 (Xia et al., USENIX ATC 2016). The volume's key decides both the cuts and the hashes, so neither tells what a chunk holds.
+ *
+ * <p>Chunks have 128 KiB to 2 MiB, on average about 600 KiB. An entry has a limited number of extents, so they have 1 to 4 MiB after the
+ * first GiB of a file. Changing any constant keeps all data readable, but new chunks would match no stored one. Immutable.
+ */
+public final class Chunker {
+    /** Bytes of a file behind this position are not cut into chunks. */
+    public static final long MAX_POSITION = 64L << 30;
+
+    /** Holds two of the longest chunks. */
+    public static final int BUFFER_BYTES = 8 << 20;
+
+    private static final long LONG_CHUNKS_POSITION = 1L << 30;
+
+    /** @param bits the normal length is 2 to this power */
+    private record Sizes(int min, int bits, int max) {}
+
+    private static final Sizes SHORT = new Sizes(128 << 10, 19, 2 << 20);
+    private static final Sizes LONG = new Sizes(1 << 20, 21, BUFFER_BYTES / 2);
+
+    /** The next bytes of a content. */
+    public record Chunk(ByteString hash, int length) {}
+
+    private final HashFunction hmac;
+    private final long[] gear = new long[256];
+
+    public Chunker(ByteString key) {
+        hmac = Hashing.hmacSha256(key.toByteArray());
+        // The algorithm of java.util.Random is specified, so every JDK draws the same table.
+        Random random = new Random(hmac.hashBytes(new byte[0]).asLong());
+        Arrays.setAll(gear, i -> random.nextLong());
+    }
+
+    /**
+     * Fills a buffer and returns the whole chunks in it, without consuming them. Returns none only at the end of the content.
+     *
+     * @param position in the file of the body's first byte
+     */
+    public List<Chunk> next(BodyBuffer body, long position) throws IOException {
+        int available = body.fill(BUFFER_BYTES);
+        List<Chunk> chunks = new ArrayList<>();
+        for (int done = 0; done < available; ) {
+            Sizes sizes = position + body.consumed() + done < LONG_CHUNKS_POSITION ? SHORT : LONG;
+            if (available - done < sizes.max() && !body.endsAfter(available)) {
+                break;
+            }
+            int offset = body.offset() + done;
+            int length = cut(body.bytes(), offset, Math.min(sizes.max(), available - done), sizes);
+            // The first byte sets these hashes apart from those of inline extents.
+            byte[] hash = hmac.newHasher()
+                    .putByte((byte) 0)
+                    .putBytes(body.bytes(), offset, length)
+                    .hash()
+                    .asBytes();
+            chunks.add(new Chunk(ByteString.copyFrom(hash, 0, StoreLimits.CHUNK_HASH_BYTES), length));
+            done += length;
+        }
+        return chunks;
+    }
+
+    private int cut(byte[] bytes, int offset, int max, Sizes sizes) {
+        int normal = Math.min(max, 1 << sizes.bits());
+        long strict = -1L << Long.SIZE - sizes.bits() - 2;
+        long lenient = strict << 4;
+        long fingerprint = 0;
+        for (int i = sizes.min(); i < max; i++) {
+            fingerprint = (fingerprint << 1) + gear[bytes[offset + i] & 0xff];
+            if ((fingerprint & (i < normal ? strict : lenient)) == 0) {
+                return i + 1;
+            }
+        }
+        return max;
+    }
+}

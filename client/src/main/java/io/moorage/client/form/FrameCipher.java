@@ -1,0 +1,76 @@
+package io.moorage.client.form;
+
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import javax.crypto.AEADBadTagException;
+import javax.crypto.Cipher;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * Encrypts the frames of one stream with AES-256-GCM. The nonce is 1 for the last frame and else 0 (4 bytes), then the frame's number (8
+ * bytes), so frames cannot be reordered, dropped or cut unnoticed. This is the STREAM construction of Hoang, Reyhanitabar, Rogaway and
+ * Vizár, "Online Authenticated-Encryption and its Nonce-Reuse Misuse-Resistance", 2015. Not thread-safe.
+ */
+public final class FrameCipher {
+    /** Plain bytes of each frame but the last. */
+    public static final int FRAME_BYTES = 64 * 1024;
+
+    public static final int TAG_BYTES = 16;
+
+    private static final int KEY_BYTES = 32;
+    private static final int NONCE_BYTES = 12;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private final SecretKey key;
+    private final Cipher cipher;
+
+    /** @param key 32 bytes that encrypt no other stream */
+    public FrameCipher(byte[] key) {
+        this.key = new SecretKeySpec(key, "AES");
+        try {
+            this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    public static byte[] randomKey() {
+        byte[] key = new byte[KEY_BYTES];
+        RANDOM.nextBytes(key);
+        return key;
+    }
+
+    /** Appends a frame and its tag to {@code out}. Both buffers must be on the heap. */
+    public void encrypt(long frame, boolean isLast, ByteBuffer plain, ByteBuffer out) {
+        run(Cipher.ENCRYPT_MODE, frame, isLast, plain, out);
+    }
+
+    /** Appends the plain bytes to {@code out}. @throws MoorageException CORRUPT if the frame was changed */
+    public void decrypt(long frame, boolean isLast, ByteBuffer encrypted, ByteBuffer out) {
+        run(Cipher.DECRYPT_MODE, frame, isLast, encrypted, out);
+    }
+
+    private void run(int mode, long frame, boolean isLast, ByteBuffer in, ByteBuffer out) {
+        byte[] nonce = ByteBuffer.allocate(NONCE_BYTES)
+                .putInt(isLast ? 1 : 0)
+                .putLong(frame)
+                .array();
+        try {
+            cipher.init(mode, key, new GCMParameterSpec(8 * TAG_BYTES, nonce));
+            int bytes = cipher.doFinal(
+                    in.array(),
+                    in.arrayOffset() + in.position(),
+                    in.remaining(),
+                    out.array(),
+                    out.arrayOffset() + out.position());
+            out.position(out.position() + bytes);
+        } catch (AEADBadTagException e) {
+            throw ExtentDecoder.corrupt("frame " + frame + " fails its authentication");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

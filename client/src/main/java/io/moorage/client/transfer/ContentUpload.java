@@ -1,0 +1,170 @@
+package io.moorage.client.transfer;
+
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.form.BodyBuffer;
+import io.moorage.client.form.ExtentEncoder;
+import io.moorage.client.rpc.GroupCalls;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ExtentOwner;
+import io.moorage.protocol.v1.FormPolicy;
+import io.moorage.protocol.v1.HoldExtents;
+import io.moorage.protocol.v1.ReleaseExtents;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Encodes and uploads the extents that one command will name. They go to groups in runs: {@link ExtentPlacement} chooses a group for every
+ * 64 MiB, or for every extent if extents are longer. While a run is synced, the next one is sent.
+ *
+ * <p>A data group logs {@link io.moorage.protocol.v1.HoldExtents} before the command, so that it keeps the extents. This takes no extra time, because
+ * the group's replicas sync the extents meanwhile. Closing discards the extents, unless they were committed. Not thread-safe.
+ */
+public final class ContentUpload implements AutoCloseable {
+    private static final int RUN_BYTES = 64 << 20;
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
+    private static final Logger LOG = LoggerFactory.getLogger(ContentUpload.class);
+
+    private final GroupCalls calls;
+    private final CallOptions options;
+    private final ExtentEncoder encoder;
+    private final int formRevision;
+    private final Supplier<ExtentUpload> startRun;
+    private final List<ExtentUpload> uploads = new ArrayList<>();
+
+    /** Uploads whose extents a data group holds, or may hold. */
+    private final List<ExtentUpload> held = new ArrayList<>();
+
+    private boolean committed;
+    private long runBytes;
+
+    ContentUpload(
+            GroupCalls calls,
+            CallOptions options,
+            FormPolicy policy,
+            int formRevision,
+            Supplier<ExtentUpload> startRun) {
+        this.calls = calls;
+        // The key belongs to the command that commits the entry. With it, a group would take a second hold for a retry
+        // of the first.
+        this.options = options.withIdempotencyKey(Optional.empty());
+        this.encoder = new ExtentEncoder(policy);
+        this.formRevision = formRevision;
+        this.startRun = startRun;
+    }
+
+    /** Sends the next bytes of a body, at least one, as a new extent. */
+    Extent.Builder write(BodyBuffer body, int maxBytes) throws IOException {
+        return write(body, maxBytes, ThreadLocalRandom.current().nextLong());
+    }
+
+    /** @param idHigh high half of the extent's id, which stays the same in all its places and forms */
+    public Extent.Builder write(BodyBuffer body, int maxBytes, long idHigh) throws IOException {
+        if (uploads.isEmpty() || runBytes + maxBytes > RUN_BYTES) {
+            endRun();
+            // Bounds the memory: at most two uploads are not finished.
+            if (uploads.size() > 1) {
+                uploads.get(uploads.size() - 2).awaitDurable();
+            }
+            uploads.add(startRun.get());
+            runBytes = 0;
+        }
+        ExtentUpload run = current();
+        int left =
+                (int) Math.min(body.remaining(), Math.min(maxBytes, run.place().maxExtentBytes()));
+        run.begin(idHigh, encoder.begin(left));
+        while (left > 0) {
+            int length = body.fill(Math.min(left, ExtentEncoder.PIECE_BYTES));
+            left = body.endsAfter(length) ? 0 : left - length;
+            encoder.write(body.bytes(), body.offset(), length, left == 0, run::write);
+            body.consume(length);
+            runBytes += length;
+        }
+        Extent.Builder extent = encoder.describe(run.last());
+        if (formRevision > 0) {
+            extent.getFormBuilder().setRevision(formRevision);
+        }
+        return extent;
+    }
+
+    private ExtentUpload current() {
+        return uploads.get(uploads.size() - 1);
+    }
+
+    private void endRun() {
+        if (!uploads.isEmpty()) {
+            current().end();
+            current().place().owner().ifPresent(owner -> hold(owner, current()));
+        }
+    }
+
+    private void hold(ExtentOwner owner, ExtentUpload upload) {
+        held.add(upload);
+        List<Extent> extents = upload.extents().stream()
+                .map(extent -> extent.toBuilder().clearGroupId().clearLength().build())
+                .toList();
+        calls.submit(
+                upload.place().group().group(),
+                Command.newBuilder()
+                        .setHoldExtents(HoldExtents.newBuilder().setOwner(owner).addAllExtents(extents))
+                        .build(),
+                options);
+    }
+
+    /** Waits until all extents are durable. Returns when the first one was opened, by the clock of a replica. */
+    public long finish() {
+        endRun();
+        uploads.forEach(ExtentUpload::awaitDurable);
+        return uploads.stream().mapToLong(ExtentUpload::openedAtMs).min().orElse(Long.MAX_VALUE);
+    }
+
+    /** Submits the command that names the extents. Keeps them, unless it certainly had no effect. */
+    public <T> T commit(Supplier<T> command) {
+        try {
+            T result = command.get();
+            keep();
+            return result;
+        } catch (MoorageException e) {
+            if (e.mayHaveTakenEffect()) {
+                keep();
+            }
+            throw e;
+        }
+    }
+
+    private void keep() {
+        committed = true;
+        uploads.forEach(ExtentUpload::committed);
+    }
+
+    @Override
+    public void close() {
+        if (!committed) {
+            held.forEach(this::release);
+        }
+        uploads.forEach(ExtentUpload::close);
+    }
+
+    /** Tells a data group that it need not keep the extents. If that fails, the next audit after a day does. */
+    private void release(ExtentUpload upload) {
+        ReleaseExtents.Builder release = ReleaseExtents.newBuilder()
+                .setOwnerId(upload.place().group().id())
+                .addAllExtents(upload.extents());
+        try {
+            calls.submit(
+                    upload.place().group().group(),
+                    Command.newBuilder().setReleaseExtents(release).build(),
+                    options.withDeadline(RELEASE_TIMEOUT));
+        } catch (MoorageException e) {
+            LOG.debug("cannot release the extents of a cancelled upload yet: {}", e.getMessage());
+        }
+    }
+}

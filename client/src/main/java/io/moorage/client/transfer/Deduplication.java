@@ -1,0 +1,97 @@
+package io.moorage.client.transfer;
+
+import com.google.protobuf.ByteString;
+import io.moorage.client.CallOptions;
+import io.moorage.client.PinManager;
+import io.moorage.client.VolumeRef;
+import io.moorage.client.form.BodyBuffer;
+import io.moorage.client.form.Chunker;
+import io.moorage.client.form.Chunker.Chunk;
+import io.moorage.client.rpc.GroupCalls;
+import io.moorage.protocol.Crc32c;
+import io.moorage.protocol.v1.ClaimChunks;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Extent;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Uploads only the chunks of a body that its volume does not have. Asks the home group once for every 8 MiB. From the first known chunk on
+ * it holds a pin and claims such chunks, so that deleting other files cannot free them. Close it after the commit. Not thread-safe.
+ */
+final class Deduplication implements AutoCloseable {
+    /** Keeps the command within the size of a log entry, also if the content has unusually short chunks. */
+    private static final int MAX_CHUNKS = 32_768;
+
+    private final VolumeRef volume;
+    private final GroupCalls calls;
+    private final PinManager pins;
+    private final CallOptions options;
+
+    /** Hashes of the chunks that were claimed or sent. */
+    private final Set<ByteString> known = new HashSet<>();
+
+    private PinManager.Pinned pinned;
+
+    Deduplication(VolumeRef volume, GroupCalls calls, PinManager pins, CallOptions options) {
+        this.volume = volume;
+        this.calls = calls;
+        this.pins = pins;
+        // The key belongs to the command that commits the entry.
+        this.options = options.withIdempotencyKey(Optional.empty());
+    }
+
+    /** Consumes a body up to {@link Chunker#MAX_POSITION} of its file, and returns its extents. */
+    List<Extent> write(Chunker chunker, BodyBuffer body, long position, ContentUpload upload) throws IOException {
+        List<Extent> extents = new ArrayList<>();
+        while (!body.endsAfter(0) && position + body.consumed() < Chunker.MAX_POSITION && extents.size() < MAX_CHUNKS) {
+            List<Chunk> chunks = chunker.next(body, position);
+            claim(chunks.stream()
+                    .map(Chunk::hash)
+                    .filter(hash -> !known.contains(hash))
+                    .toList());
+            for (Chunk chunk : chunks) {
+                Extent.Builder extent =
+                        known.add(chunk.hash()) ? upload.write(body, chunk.length()) : skip(body, chunk.length());
+                extent.getFormBuilder().setChunkHash(chunk.hash());
+                extents.add(extent.build());
+            }
+        }
+        return extents;
+    }
+
+    private static Extent.Builder skip(BodyBuffer body, int length) {
+        int crc = Crc32c.of(body.bytes(), body.offset(), length);
+        body.consume(length);
+        return Extent.newBuilder().setLength(length).setStoredLength(length).setCrc32C(crc);
+    }
+
+    private void claim(List<ByteString> hashes) {
+        if (hashes.isEmpty() || pinned == null && submit(hashes, "").isEmpty()) {
+            return;
+        }
+        if (pinned == null) {
+            pinned = pins.pinState(volume, 0, options);
+        }
+        known.addAll(submit(hashes, pinned.pin().getPin().getName()));
+    }
+
+    private List<ByteString> submit(List<ByteString> hashes, String pin) {
+        ClaimChunks.Builder claim =
+                ClaimChunks.newBuilder().addAllHashes(hashes).setPin(pin);
+        return calls.submit(volume, Command.newBuilder().setClaimChunks(claim), options)
+                .getChunks()
+                .getHashesList();
+    }
+
+    @Override
+    public void close() {
+        if (pinned != null) {
+            pinned.release().run();
+        }
+    }
+}
