@@ -48,6 +48,7 @@
     <bucket4j.version>8.19.0</bucket4j.version>
     <bytebuddy.version>1.18.3</bytebuddy.version>
     <caffeine.version>3.3.1</caffeine.version>
+    <conscrypt.version>2.10.0</conscrypt.version>
     <cel.version>0.14.0</cel.version>
     <fabric8.version>7.5.2</fabric8.version>
     <commonmark.version>0.33.0</commonmark.version>
@@ -234,6 +235,11 @@
         <groupId>com.github.ben-manes.caffeine</groupId>
         <artifactId>caffeine</artifactId>
         <version>${caffeine.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.conscrypt</groupId>
+        <artifactId>conscrypt-openjdk-uber</artifactId>
+        <version>${conscrypt.version}</version>
       </dependency>
       <dependency>
         <groupId>com.cronutils</groupId>

@@ -34,6 +34,10 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-util</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.conscrypt</groupId>
+      <artifactId>conscrypt-openjdk-uber</artifactId>
+    </dependency>
     <!-- TLS of gRPC. Java's own is fast only when the optimizing compiler has compiled it, which local clusters do without. -->
     <dependency>
       <groupId>io.netty</groupId>

@@ -1,17 +1,21 @@
 package io.moorage.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
+import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.RangeInputStream;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.ReplicaHealth;
+import io.moorage.client.placement.ExtentReleases;
 import io.moorage.client.placement.FormRewrite;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Command;
@@ -51,6 +55,7 @@ class FormsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final CallOptions CALL = CallOptions.DEFAULT;
     private static final Precondition ALWAYS = Precondition.getDefaultInstance();
+    private static final byte[] FOOTER = "MEXF".getBytes(StandardCharsets.US_ASCII);
     private static final String MARK = "a line that occurs in every file";
 
     @TempDir
@@ -179,9 +184,8 @@ class FormsTest {
         VolumeStore store = volume(name, codec, keyGeneration, deduplicate);
         byte[] bytes = content(100_001);
         put(store, "a", bytes);
-        byte[] footer = "MEXF".getBytes(StandardCharsets.US_ASCII);
         int node = await().atMost(LIMIT)
-                .until(() -> nodesWith(name, footer), nodes -> nodes.size() == 3)
+                .until(() -> nodesWith(name, FOOTER), nodes -> nodes.size() == 3)
                 .get(0);
         assertThat(nodesWith(name, MARK.getBytes(StandardCharsets.US_ASCII))).hasSize(keyGeneration == 0 ? 3 : 0);
 
@@ -229,6 +233,28 @@ class FormsTest {
     }
 
     @Test
+    void chunkThatAllReplicasHaveLostIsUploadedAgain() throws Exception {
+        VolumeStore store = volume("lost", Codec.CODEC_NONE, 0, true);
+        byte[] bytes = content(100_003);
+        put(store, "a", bytes);
+        for (int node : await().atMost(LIMIT).until(() -> nodesWith("lost", FOOTER), nodes -> nodes.size() == 3)) {
+            DiskDamage.flipBit(files("lost", node).get(0), 10_000);
+        }
+        assertThatThrownBy(() -> get(store, "a", CALL)).isInstanceOf(MoorageException.class);
+        // The client learns of the loss with the next reports of the nodes.
+        await().atMost(LIMIT).ignoreException(MoorageException.class).until(() -> {
+            put(store, "a", bytes);
+            return Arrays.equals(get(store, "a", CALL), bytes);
+        });
+        await().atMost(LIMIT).until(() -> {
+            sweep(store);
+            new ExtentReleases(cluster.client().extents(), cluster.client().calls()).deliver(snapshot());
+            return snapshot().ledGroups().stream().allMatch(group -> group.areAll(ReplicaHealth.COMPLETE));
+        });
+        checkReferences(store);
+    }
+
+    @Test
     void oldDataAndSnapshotsFollowEachChangeOfForm() throws Exception {
         VolumeStore store = cluster.volume("old");
         byte[] bytes = content(5 * MIB);
@@ -261,7 +287,7 @@ class FormsTest {
             FormRewrite pass = cluster.client()
                     .rewrite(store.volume().group(), cluster.status("old").volume());
             while (!pass.isDone()) {
-                pass.step(snapshot());
+                pass.step();
             }
             assertThat(cluster.status("old").volume().getOutdatedExtents()).isZero();
             await().atMost(LIMIT).untilAsserted(() -> {

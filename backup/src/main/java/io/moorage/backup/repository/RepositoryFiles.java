@@ -3,11 +3,12 @@ package io.moorage.backup.repository;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.github.luben.zstd.ZstdInputStream;
-import com.google.common.hash.Hashing;
 import com.google.common.util.concurrent.Striped;
+import io.moorage.protocol.BulkCrypto;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +85,9 @@ record RepositoryFiles(Target target, RepositoryKey key) {
 
     /** Returns the name of a file or blob with this content. */
     static String sha256(byte[] content, int length) {
-        return Hashing.sha256().hashBytes(content, 0, length).toString();
+        MessageDigest digest = BulkCrypto.sha256();
+        digest.update(content, 0, length);
+        return HexFormat.of().formatHex(digest.digest());
     }
 
     /** Reads a JSON file; empty if it is missing or damaged. */

@@ -3,6 +3,7 @@ package io.moorage.backup.repository;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.moorage.protocol.BulkCrypto;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -143,7 +144,7 @@ final class RepositoryKey {
     /** Encrypts or decrypts, which is the same operation in counter mode. */
     private void applyKeyStream(byte[] vector, byte[] input, int offset, int length, byte[] output, int outputOffset) {
         try {
-            Cipher cipher = Cipher.getInstance("AES/CTR/NoPadding");
+            Cipher cipher = BulkCrypto.cipher("AES/CTR/NoPadding");
             cipher.init(Cipher.ENCRYPT_MODE, encryption, new IvParameterSpec(vector));
             int written = outputOffset;
             for (int done = 0; done < length; done += SLICE_BYTES) {

@@ -1,21 +1,22 @@
 package io.moorage.client.form;
 
-import com.google.common.hash.HashFunction;
-import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import io.moorage.protocol.BulkCrypto;
 import io.moorage.protocol.StoreLimits;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import javax.crypto.Mac;
 
 /**
  * Cuts content into chunks where its bytes say so, so that an insertion changes only the chunks around it: FastCDC with normalization
  * level 2 (Xia et al., USENIX ATC 2016). The volume's key decides both the cuts and the hashes, so neither tells what a chunk holds.
  *
  * <p>Chunks have 128 KiB to 2 MiB, on average about 600 KiB. An entry has a limited number of extents, so they have 1 to 4 MiB after the
- * first GiB of a file. Changing any constant keeps all data readable, but new chunks would match no stored one. Immutable.
+ * first GiB of a file. Changing any constant keeps all data readable, but new chunks would match no stored one. Not thread-safe.
  */
 public final class Chunker {
     /** Bytes of a file behind this position are not cut into chunks. */
@@ -35,13 +36,13 @@ public final class Chunker {
     /** The next bytes of a content. */
     public record Chunk(ByteString hash, int length) {}
 
-    private final HashFunction hmac;
+    private final Mac hmac;
     private final long[] gear = new long[256];
 
     public Chunker(ByteString key) {
-        hmac = Hashing.hmacSha256(key.toByteArray());
+        hmac = BulkCrypto.hmacSha256(key.toByteArray());
         // The algorithm of java.util.Random is specified, so every JDK draws the same table.
-        Random random = new Random(hmac.hashBytes(new byte[0]).asLong());
+        Random random = new Random(ByteBuffer.wrap(hmac.doFinal()).getLong());
         Arrays.setAll(gear, i -> random.nextLong());
     }
 
@@ -61,11 +62,9 @@ public final class Chunker {
             int offset = body.offset() + done;
             int length = cut(body.bytes(), offset, Math.min(sizes.max(), available - done), sizes);
             // The first byte sets these hashes apart from those of inline extents.
-            byte[] hash = hmac.newHasher()
-                    .putByte((byte) 0)
-                    .putBytes(body.bytes(), offset, length)
-                    .hash()
-                    .asBytes();
+            hmac.update((byte) 0);
+            hmac.update(body.bytes(), offset, length);
+            byte[] hash = hmac.doFinal();
             chunks.add(new Chunk(ByteString.copyFrom(hash, 0, StoreLimits.CHUNK_HASH_BYTES), length));
             done += length;
         }

@@ -1,5 +1,6 @@
 package io.moorage.client.form;
 
+import io.moorage.protocol.BulkCrypto;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
@@ -25,16 +26,11 @@ public final class FrameCipher {
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private final SecretKey key;
-    private final Cipher cipher;
+    private final Cipher cipher = BulkCrypto.cipher("AES/GCM/NoPadding");
 
     /** @param key 32 bytes that encrypt no other stream */
     public FrameCipher(byte[] key) {
         this.key = new SecretKeySpec(key, "AES");
-        try {
-            this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException(e);
-        }
     }
 
     public static byte[] randomKey() {

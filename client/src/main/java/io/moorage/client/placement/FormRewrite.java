@@ -8,6 +8,7 @@ import io.moorage.client.RangeInputStream;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.form.Chunker;
 import io.moorage.client.form.ExtentEncoder;
@@ -35,6 +36,7 @@ import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -56,6 +58,8 @@ import java.util.Optional;
  * the others; the next pass finds it again. Not thread-safe.
  */
 public final class FormRewrite {
+    private static final Duration NODE_TIMEOUT = Duration.ofSeconds(5);
+    private static final int MAX_ATTEMPTS = 5;
     private static final int PAGE = 1000;
     private static final int MAX_STEP_EXTENTS = 64;
     private static final long MAX_STEP_BYTES = 64L << 20;
@@ -83,6 +87,9 @@ public final class FormRewrite {
     /** Extents of a step that failed, to be tried one by one. */
     private final Deque<StoredExtent> retries = new ArrayDeque<>();
 
+    /** Attempts to cut the first of the files into chunks. */
+    private int attempts;
+
     private long listedAtMs;
     private boolean isListed;
 
@@ -103,14 +110,49 @@ public final class FormRewrite {
         this.afterKey = policy.getDeduplicate() && !state.hasTombstone() ? "" : null;
     }
 
+    /**
+     * Says why a volume must not be rewritten now. Only its home group knows the new forms, so a recovery from a replica that lags would lose
+     * the extents. And new extents fall back to the home group if no other takes them.
+     */
+    public static Optional<String> obstacle(ClusterSnapshot cluster, GroupId home, Volume volume) {
+        GroupSnapshot group = cluster.group(home).orElse(null);
+        if (group == null
+                || !group.areAll(ReplicaHealth.FOLLOWING)
+                || group.replicationFactor() < group.replicasOf(volume)) {
+            return Optional.of("its group lacks a replica");
+        }
+        boolean hasRoom = cluster.ledGroups().stream()
+                .anyMatch(each -> (each == group || each.canStoreFor(group, group.replicasOf(volume)))
+                        && each.freePercent() >= SpaceBalance.MIN_FREE);
+        return hasRoom
+                ? Optional.empty()
+                : Optional.of("less than " + SpaceBalance.MIN_FREE + "% of the disks are free");
+    }
+
+    /** Asks all nodes for their present state. @throws MoorageException if a replica of the home group has dropped out */
+    private ClusterSnapshot checkCluster() {
+        ClusterSnapshot cluster = new ClusterSnapshot(client.admin().describe(NODE_TIMEOUT));
+        if (cluster.group(volume.group())
+                .filter(home -> home.areAll(ReplicaHealth.FOLLOWING))
+                .isEmpty()) {
+            throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, "its group lacks a replica");
+        }
+        return cluster;
+    }
+
     public boolean isDone() {
         return isListed && retries.isEmpty();
     }
 
     /** Makes the next step, and returns about how many bytes it has read. @throws MoorageException if it fails */
-    public long step(ClusterSnapshot cluster) throws IOException, InterruptedException {
+    public long step() throws IOException, InterruptedException {
         if (!files.isEmpty()) {
-            return cutIntoChunks(files.remove());
+            long bytes = attempts++ < MAX_ATTEMPTS ? cutIntoChunks(files.element()) : 0;
+            attempts = 0;
+            if (bytes == 0) {
+                files.remove();
+            }
+            return bytes;
         }
         if (afterKey != null) {
             ListResponse page = client.store(volume).list("", "", afterKey, PAGE, CallOptions.DEFAULT);
@@ -121,7 +163,7 @@ public final class FormRewrite {
             return 0;
         }
         if (!retries.isEmpty()) {
-            return rewrite(cluster, List.of(retries.remove()));
+            return rewrite(List.of(retries.remove()));
         }
         ListExtentsResponse page = client.extents().list(volume.group(), volume.id(), afterExtent, PAGE, 0);
         List<StoredExtent> outdated = new ArrayList<>();
@@ -138,14 +180,14 @@ public final class FormRewrite {
         isListed = !listed.hasNext() && !page.getMore();
         listedAtMs = page.getNowMs();
         try {
-            return outdated.isEmpty() ? 0 : rewrite(cluster, outdated);
+            return outdated.isEmpty() ? 0 : rewrite(outdated);
         } catch (MoorageException e) {
             retries.addAll(outdated);
             throw e;
         }
     }
 
-    /** Replaces the first run of a file's extents that are no chunks yet. */
+    /** Replaces the first run of a file's extents that are no chunks yet. Returns its length; 0 if there is none. */
     private long cutIntoChunks(String key) throws IOException {
         try (EntryReader reader =
                 client.store(volume).open(key, CallOptions.DEFAULT).orElse(null)) {
@@ -167,7 +209,6 @@ public final class FormRewrite {
                             new ExtentJoiner.Run(first, end),
                             position,
                             join -> submit(Command.newBuilder().setJoinExtents(join)));
-                    files.addFirst(key);
                     return bytes;
                 }
                 position += extents.get(first).getLength();
@@ -184,8 +225,7 @@ public final class FormRewrite {
                 && (extent.getOwnerId() == 0 || extent.getOwnerId() == state.getOwnerId());
     }
 
-    private long rewrite(ClusterSnapshot cluster, List<StoredExtent> outdated)
-            throws IOException, InterruptedException {
+    private long rewrite(List<StoredExtent> outdated) throws IOException, InterruptedException {
         MoveExtents.Builder move = MoveExtents.newBuilder().setListedAtMs(listedAtMs);
         Map<GroupId, List<Extent>> copies = new HashMap<>();
         long bytes = 0;
@@ -217,10 +257,11 @@ public final class FormRewrite {
                 bytes += old.getLength();
             }
             upload.finish();
+            ClusterSnapshot cluster = checkCluster();
             for (Map.Entry<GroupId, List<Extent>> inGroup : copies.entrySet()) {
                 GroupSnapshot group = cluster.group(inGroup.getKey())
                         .orElseThrow(() -> new MoorageException(
-                                ErrorCode.ERROR_CODE_UNAVAILABLE, "group " + inGroup.getKey() + " is new"));
+                                ErrorCode.ERROR_CODE_UNAVAILABLE, "group " + inGroup.getKey() + " does not answer"));
                 Relocation.awaitCopies(client.extents(), group, state, inGroup.getValue());
             }
             upload.commit(() -> submit(Command.newBuilder().setMoveExtents(move)));

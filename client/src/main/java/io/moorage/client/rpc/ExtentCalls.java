@@ -3,6 +3,7 @@ package io.moorage.client.rpc;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.CheckReferencesRequest;
 import io.moorage.protocol.v1.CheckReferencesResponse;
@@ -93,6 +94,23 @@ public final class ExtentCalls {
                 .addAllExtents(extents)
                 .build();
         return call(member, TIMEOUT_SECONDS, stub -> stub.findMissing(request)).getExtentsList();
+    }
+
+    /** Whether the replicas that answer all lack an extent. Asks them only if each has reported missing extents. */
+    public boolean isLost(VolumeRef volume, Extent located) {
+        boolean isAtHome = located.getGroupId().isEmpty();
+        GroupId place = directory.current(isAtHome ? volume.group() : GroupId.of(located.getGroupId()));
+        long owner = isAtHome ? volume.id() : located.getOwnerId();
+        return directory
+                .recentSnapshot()
+                .group(place)
+                .filter(group ->
+                        group.replicas().values().stream().allMatch(replica -> replica.getMissingExtents() > 0))
+                .filter(group -> group.members().stream()
+                        .filter(member -> group.replica(member.getNodeId()).isPresent())
+                        .noneMatch(member -> missing(member, place.toBytes(), owner, List.of(id(located)))
+                                .isEmpty()))
+                .isPresent();
     }
 
     /** Returns the id of an extent, without its other fields. */

@@ -9,6 +9,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.form.Chunker;
 import io.moorage.client.form.ExtentEncoder;
+import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
@@ -116,7 +117,7 @@ public final class ContentWriter {
                 : ExtentEncoder.policyFor(state.getSpec().getForm(), part.contentType(), length);
         boolean isChunked = policy.getDeduplicate() && part.position() != FilePart.APPENDED;
         int chunkerBytes = isChunked ? (int) Math.min(body.remaining(), Chunker.BUFFER_BYTES) : 0;
-        int permits = Math.min(maxUploads, 1 + chunkerBytes / UPLOAD_BYTES);
+        int permits = Math.min(Math.max(1, maxUploads / 4), 1 + chunkerBytes / UPLOAD_BYTES);
         acquire(permits, options.deadline());
         try (ContentUpload upload = new ContentUpload(
                         calls,
@@ -124,7 +125,8 @@ public final class ContentWriter {
                         policy,
                         state.getFormRevision(),
                         () -> startRun(placement.choose(volume, options), options));
-                Deduplication deduplication = new Deduplication(volume, calls, pins, options)) {
+                Deduplication deduplication =
+                        new Deduplication(volume, calls, new ExtentCalls(channels, directory), pins, options)) {
             ExtentList.Builder extents = ExtentList.newBuilder();
             if (isChunked) {
                 extents.addAllExtents(

@@ -7,6 +7,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.form.Chunker;
 import io.moorage.client.form.Chunker.Chunk;
+import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.v1.ClaimChunks;
@@ -21,7 +22,8 @@ import java.util.Set;
 
 /**
  * Uploads only the chunks of a body that its volume does not have. Asks the home group once for every 8 MiB. From the first known chunk on
- * it holds a pin and claims such chunks, so that deleting other files cannot free them. Close it after the commit. Not thread-safe.
+ * it holds a pin and claims such chunks, so that deleting other files cannot free them. Chunks that are known to be lost are sent again.
+ * Close it after the commit. Not thread-safe.
  */
 final class Deduplication implements AutoCloseable {
     /** Keeps the command within the size of a log entry, also if the content has unusually short chunks. */
@@ -29,6 +31,7 @@ final class Deduplication implements AutoCloseable {
 
     private final VolumeRef volume;
     private final GroupCalls calls;
+    private final ExtentCalls replicas;
     private final PinManager pins;
     private final CallOptions options;
 
@@ -37,7 +40,8 @@ final class Deduplication implements AutoCloseable {
 
     private PinManager.Pinned pinned;
 
-    Deduplication(VolumeRef volume, GroupCalls calls, PinManager pins, CallOptions options) {
+    Deduplication(VolumeRef volume, GroupCalls calls, ExtentCalls replicas, PinManager pins, CallOptions options) {
+        this.replicas = replicas;
         this.volume = volume;
         this.calls = calls;
         this.pins = pins;
@@ -71,21 +75,30 @@ final class Deduplication implements AutoCloseable {
     }
 
     private void claim(List<ByteString> hashes) {
-        if (hashes.isEmpty() || pinned == null && submit(hashes, "").isEmpty()) {
+        ClaimChunks.Builder claim = ClaimChunks.newBuilder().addAllHashes(hashes);
+        if (hashes.isEmpty() || pinned == null && submit(claim).isEmpty()) {
             return;
         }
         if (pinned == null) {
             pinned = pins.pinState(volume, 0, options);
         }
-        known.addAll(submit(hashes, pinned.pin().getPin().getName()));
+        ClaimChunks.Builder lost = ClaimChunks.newBuilder().setForget(true);
+        for (Extent chunk : submit(claim.setPin(pinned.pin().getPin().getName()))) {
+            if (replicas.isLost(volume, chunk)) {
+                lost.addHashes(chunk.getForm().getChunkHash());
+            } else {
+                known.add(chunk.getForm().getChunkHash());
+            }
+        }
+        if (lost.getHashesCount() > 0) {
+            submit(lost);
+        }
     }
 
-    private List<ByteString> submit(List<ByteString> hashes, String pin) {
-        ClaimChunks.Builder claim =
-                ClaimChunks.newBuilder().addAllHashes(hashes).setPin(pin);
+    private List<Extent> submit(ClaimChunks.Builder claim) {
         return calls.submit(volume, Command.newBuilder().setClaimChunks(claim), options)
                 .getChunks()
-                .getHashesList();
+                .getExtentsList();
     }
 
     @Override

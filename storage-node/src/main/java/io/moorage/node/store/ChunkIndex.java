@@ -12,6 +12,7 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ExtentForm;
 import io.moorage.protocol.v1.KnownChunks;
 import io.moorage.protocol.v1.Pin;
 import java.util.HashMap;
@@ -97,10 +98,17 @@ final class ChunkIndex {
         Entry.Builder claimed = Entry.newBuilder().setKind(EntryKind.ENTRY_KIND_FILE);
         for (ByteString hash : claim.getHashesList()) {
             Extent extent = find(volume, hash);
-            if (extent != null) {
-                known.addHashes(hash);
+            if (extent != null && claim.getForget()) {
+                remove(volume, hash, extent);
+            } else if (extent != null) {
                 claimed.addExtents(extent);
             }
+        }
+        for (Extent extent : ExtentReferences.locate(context.transaction, volume.id, claimed.build())
+                .getExtentsList()) {
+            known.addExtents(extent.toBuilder()
+                    .setForm(ExtentForm.newBuilder()
+                            .setChunkHash(extent.getForm().getChunkHash())));
         }
         if (pin != null && claimed.getExtentsCount() > 0) {
             Entry entry = claimed.setVersion(pin.getVersion()).build();

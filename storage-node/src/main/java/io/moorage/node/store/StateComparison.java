@@ -4,6 +4,7 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.command.KeyRules;
+import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.v1.Entry;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -151,8 +152,15 @@ final class StateComparison {
             return one == other;
         }
         return (one.getVersion() == other.getVersion() || one.getExtentsList().equals(other.getExtentsList()))
+                && !sharesChunkButNotLease(one, other)
                 && one.getContentType().equals(other.getContentType())
                 && one.getMetadataList().equals(other.getMetadataList())
                 && one.getAttributesList().equals(other.getAttributesList());
+    }
+
+    /** Deduplication gives a value that is written again the same extent, also if it gains or loses a lease. */
+    private static boolean sharesChunkButNotLease(Entry one, Entry other) {
+        return one.getLeaseId() != other.getLeaseId()
+                && one.getExtentsList().stream().anyMatch(ExtentForms::isChunk);
     }
 }

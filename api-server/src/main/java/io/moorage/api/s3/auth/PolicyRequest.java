@@ -78,7 +78,9 @@ public record PolicyRequest(Principal principal, String action, S3Target target,
             String lower = name.toLowerCase(Locale.ROOT);
             String key = "s3:" + (lower.startsWith("x-amz-object-lock-") ? lower.substring("x-amz-".length()) : lower);
             if (lower.startsWith("x-amz-") && KEYS.contains(key)) {
-                context.put(key, head.headers().first(name).orElse(""));
+                String value = head.headers().first(name).orElse("");
+                // Many ARNs and aliases name the same key, so policies see only its name.
+                context.put(key, key.endsWith("kms-key-id") ? value.substring(value.lastIndexOf('/') + 1) : value);
             }
         }
         return context;

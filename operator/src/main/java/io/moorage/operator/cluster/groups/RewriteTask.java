@@ -5,7 +5,6 @@ import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
-import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.client.placement.FormRewrite;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ErrorCode;
@@ -18,9 +17,11 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -39,12 +40,21 @@ final class RewriteTask {
 
     private static final Duration IDLE_TIME = Duration.ofSeconds(10);
 
+    /** A second pass finds uploads that began before the change. What is left after that is probably unreadable. */
+    private static final Duration THIRD_PASS_DELAY = Duration.ofMinutes(10);
+
+    /** What a step counts as that only lists or looks at a file. */
+    private static final long MIN_STEP_BYTES = 128 << 10;
+
     private record Subject(MoorageClient client, GroupId home, String name, long id, int revision, FormPolicy policy) {}
 
     private final InstantSource clock;
 
     /** Unfinished passes; the first one makes the next step. */
     private final Map<Subject, FormRewrite> passes = new LinkedHashMap<>();
+
+    /** When another pass may begin for a volume that still has outdated extents. */
+    private final Map<Subject, Instant> nextPasses = new HashMap<>();
 
     private volatile Instant notBefore = Instant.MIN;
 
@@ -65,8 +75,11 @@ final class RewriteTask {
                 && clock.instant().isBefore(end)) {
             Subject subject = turns.remove();
             FormRewrite pass = passes.remove(subject);
-            boolean hasSucceeded = step(subject, pass, cluster, bytesPerSecond.getAsLong());
-            if (!pass.isDone()) {
+            boolean hasSucceeded = step(subject, pass, bytesPerSecond.getAsLong());
+            if (pass.isDone()) {
+                nextPasses.merge(
+                        subject, Instant.MIN, (first, second) -> clock.instant().plus(THIRD_PASS_DELAY));
+            } else {
                 passes.put(subject, pass);
                 if (hasSucceeded) {
                     turns.add(subject);
@@ -78,35 +91,41 @@ final class RewriteTask {
 
     private Deque<Subject> findWork(MoorageClient client, ClusterSnapshot cluster) {
         Set<Subject> outdated = new HashSet<>();
+        Set<Subject> possible = new HashSet<>();
         for (GroupSnapshot home : cluster.ledGroups()) {
-            // Only the home group knows the new form. If it were recovered from a replica that lags, the extent would
-            // be lost.
-            if (home.areAll(ReplicaHealth.UP_TO_DATE)) {
-                for (Volume volume : client.calls()
-                        .listVolumes(home.id(), ListVolumesRequest.newBuilder(), CallOptions.DEFAULT)
-                        .getVolumesList()) {
-                    if (volume.getOutdatedExtents() > 0) {
-                        Subject subject = new Subject(
-                                client,
-                                home.id(),
-                                volume.getSpec().getName(),
-                                volume.getId(),
-                                volume.getFormRevision(),
-                                volume.getSpec().getForm());
-                        outdated.add(subject);
-                        passes.computeIfAbsent(subject, each -> client.rewrite(home.id(), volume));
-                    }
+            for (Volume volume : client.calls()
+                    .listVolumes(home.id(), ListVolumesRequest.newBuilder(), CallOptions.DEFAULT)
+                    .getVolumesList()) {
+                if (volume.getOutdatedExtents() == 0) {
+                    continue;
+                }
+                Subject subject = new Subject(
+                        client,
+                        home.id(),
+                        volume.getSpec().getName(),
+                        volume.getId(),
+                        volume.getFormRevision(),
+                        volume.getSpec().getForm());
+                outdated.add(subject);
+                Optional<String> obstacle = FormRewrite.obstacle(cluster, home.id(), volume);
+                if (obstacle.isPresent()) {
+                    LOG.info("Volume {}: rewriting its data waits, because {}", subject.name(), obstacle.get());
+                } else if (!clock.instant().isBefore(nextPasses.getOrDefault(subject, Instant.MIN))) {
+                    passes.computeIfAbsent(subject, each -> client.rewrite(home.id(), volume));
+                    possible.add(subject);
                 }
             }
         }
         passes.keySet().retainAll(outdated);
-        return new ArrayDeque<>(passes.keySet());
+        nextPasses.keySet().retainAll(outdated);
+        return new ArrayDeque<>(
+                passes.keySet().stream().filter(possible::contains).toList());
     }
 
-    private static boolean step(Subject subject, FormRewrite pass, ClusterSnapshot cluster, long bytesPerSecond) {
+    private static boolean step(Subject subject, FormRewrite pass, long bytesPerSecond) {
         long start = System.nanoTime();
         try {
-            long bytes = pass.step(cluster);
+            long bytes = Math.max(MIN_STEP_BYTES, pass.step());
             TimeUnit.NANOSECONDS.sleep(
                     (long) (bytes * 1e9 / Math.max(bytesPerSecond, 1 << 20)) - (System.nanoTime() - start));
             return true;

@@ -1,0 +1,48 @@
+package io.moorage.protocol;
+
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.Provider;
+import javax.crypto.Cipher;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.conscrypt.Conscrypt;
+
+/**
+ * Ciphers and hashes for user data, from BoringSSL (Conscrypt). Those of the JDK use the processor's instructions only after the optimizing
+ * compiler has compiled them, which local clusters do without: AES-GCM then does 20 MB/s instead of 2,500. They are the fallback on
+ * platforms for which Conscrypt has no library.
+ */
+public final class BulkCrypto {
+    private static final Provider NATIVE = Conscrypt.isAvailable() ? Conscrypt.newProvider() : null;
+    private static final String HMAC = "HmacSHA256";
+
+    private BulkCrypto() {}
+
+    /** @param transformation such as AES/GCM/NoPadding */
+    public static Cipher cipher(String transformation) {
+        try {
+            return NATIVE == null ? Cipher.getInstance(transformation) : Cipher.getInstance(transformation, NATIVE);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    public static Mac hmacSha256(byte[] key) {
+        try {
+            Mac mac = NATIVE == null ? Mac.getInstance(HMAC) : Mac.getInstance(HMAC, NATIVE);
+            mac.init(new SecretKeySpec(key, HMAC));
+            return mac;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    public static MessageDigest sha256() {
+        try {
+            return NATIVE == null ? MessageDigest.getInstance("SHA-256") : MessageDigest.getInstance("SHA-256", NATIVE);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}
