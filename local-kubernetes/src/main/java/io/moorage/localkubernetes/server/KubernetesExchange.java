@@ -144,7 +144,7 @@ final class KubernetesExchange {
         return type == null ? "application/json" : type.split(";")[0].strip();
     }
 
-    /** Returns the body, or a missing node. @throws StatusException if it is too large, or neither JSON nor YAML */
+    /** Returns the body, or a missing node. @throws StatusException if it is too large, or cannot be parsed */
     JsonNode body() throws IOException {
         byte[] bytes;
         try (InputStream in = Content.Source.asInputStream(request)) {
@@ -155,6 +155,9 @@ final class KubernetesExchange {
                     413, "RequestEntityTooLarge", "the body is larger than " + MAX_BODY_BYTES + " bytes");
         }
         String type = contentType();
+        if (type.equals(ProtobufBodies.MEDIA_TYPE)) {
+            return ProtobufBodies.toJson(bytes);
+        }
         boolean yaml = type.endsWith("yaml");
         if (!yaml && !type.endsWith("json")) {
             throw new StatusException(

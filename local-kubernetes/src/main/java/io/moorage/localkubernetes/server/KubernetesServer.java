@@ -109,6 +109,12 @@ public final class KubernetesServer implements AutoCloseable {
                 exchange.respond(200, "text/plain", "WebSockets are not served");
                 return;
             }
+            if (exchange.path().equals("/openapi/v2")) {
+                // kubectl validates a List by this document. An empty one, in protocol buffers, leaves that to the
+                // server.
+                exchange.respond(200, "application/com.github.proto-openapi.spec.v2.v1.0+protobuf", "");
+                return;
+            }
             Optional<ObjectNode> document =
                     exchange.method().equals("GET") ? discovery.document(exchange.path()) : Optional.empty();
             if (document.isPresent()) {
