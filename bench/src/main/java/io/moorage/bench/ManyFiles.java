@@ -11,19 +11,26 @@ import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.client.kv.KvOperations;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.TlsIdentity;
+import io.moorage.protocol.v1.Digest;
+import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.ObjectLock;
+import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.Transact;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -57,6 +64,11 @@ public final class ManyFiles implements Callable<Integer> {
             defaultValue = "1",
             description = "number of keys to put by one transaction, up to 128; 1 puts files")
     private int atOnce;
+
+    @Option(
+            names = "--realistic",
+            description = "files with random content, a UUID in their name, and the digests of both REST and S3")
+    private boolean realistic;
 
     private final AtomicInteger next = new AtomicInteger();
 
@@ -92,9 +104,42 @@ public final class ManyFiles implements Callable<Integer> {
         byte[] body = new byte[size];
         CallOptions call = CallOptions.DEFAULT.withDeadline(Duration.ofMinutes(2));
         for (int i = next.getAndIncrement(); i < count; i = next.getAndIncrement()) {
-            store.put(PutOptions.of(key(i)), new ByteArrayInputStream(body), size, call);
+            if (realistic) {
+                store.put(realisticFile(i), randomBytes(size).newInput(), size, call);
+            } else {
+                store.put(PutOptions.of(key(i)), new ByteArrayInputStream(body), size, call);
+            }
         }
         return null;
+    }
+
+    /** Has the SHA-256 of an upload by REST, and the MD5 and CRC of one by an AWS SDK. Only their sizes are true. */
+    private PutOptions realisticFile(int i) {
+        String crc = Base64.getEncoder().encodeToString(randomBytes(8).toByteArray());
+        return new PutOptions(
+                "thumbnails/customer-" + i % FILES_PER_DIRECTORY + "/" + UUID.randomUUID() + ".jpg",
+                "image/jpeg",
+                List.of(),
+                Precondition.getDefaultInstance(),
+                () -> List.of(digest("md5", 16), digest("sha-256", 32)),
+                () -> List.of(MetadataItem.newBuilder()
+                        .setName("digest.s3")
+                        .setValue("size=" + size + ";checksum=CRC64NVME:FULL_OBJECT:" + crc)
+                        .build()),
+                ObjectLock.getDefaultInstance());
+    }
+
+    private static Digest digest(String algorithm, int bytes) {
+        return Digest.newBuilder()
+                .setAlgorithm(algorithm)
+                .setValue(randomBytes(bytes))
+                .build();
+    }
+
+    private static ByteString randomBytes(int count) {
+        byte[] bytes = new byte[count];
+        ThreadLocalRandom.current().nextBytes(bytes);
+        return ByteString.copyFrom(bytes);
     }
 
     private Void fill(Kv kv) {

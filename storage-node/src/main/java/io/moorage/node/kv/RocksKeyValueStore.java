@@ -73,7 +73,7 @@ public final class RocksKeyValueStore implements KeyValueStore {
                         .setMinBlobSize(1024)
                         .setBlobFileSize(64L * MIB)
                         .setEnableBlobGarbageCollection(true)
-                        .setCompressionType(CompressionType.NO_COMPRESSION);
+                        .setBlobCompressionType(CompressionType.LZ4_COMPRESSION);
             }
             descriptors.add(new ColumnFamilyDescriptor(family.name().getBytes(StandardCharsets.UTF_8), familyOptions));
         }

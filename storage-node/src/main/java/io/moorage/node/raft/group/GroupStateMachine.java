@@ -18,6 +18,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -56,6 +57,9 @@ final class GroupStateMachine extends BaseStateMachine {
     private volatile SnapshotFlusher flusher;
     /** Position of the latest snapshot. */
     private volatile TermIndex snapshot = TermIndex.INITIAL_VALUE;
+
+    /** Of the last snapshot that this process took. For the apply thread. */
+    private long previousSnapshotIndex = RaftLog.INVALID_LOG_INDEX;
 
     private volatile long nextSlownessWarningNanos = System.nanoTime();
     private final ReplayTimer replay = new ReplayTimer();
@@ -219,12 +223,24 @@ final class GroupStateMachine extends BaseStateMachine {
         return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
+    /** Returns no index, because Ratis would purge the log up to it. Ratis learns of the snapshot by {@link #getLatestSnapshot}. */
     @Override
     public long takeSnapshot() throws IOException {
+        snapshot = durablePosition();
+        try {
+            groups.logRetention().purge(division(), snapshot.getIndex(), previousSnapshotIndex);
+        } catch (IOException e) {
+            LOG.debug("{}: removed before its log was purged", getGroupId());
+        }
+        previousSnapshotIndex = snapshot.getIndex();
+        return RaftLog.INVALID_LOG_INDEX;
+    }
+
+    /** Flushes the state, unless the {@link SnapshotFlusher} has done so since the last snapshot. */
+    private TermIndex durablePosition() throws IOException {
         TermIndex flushed = flusher.flushed();
         if (flushed.getIndex() > snapshot.getIndex()) {
-            snapshot = flushed;
-            return flushed.getIndex();
+            return flushed;
         }
         TermIndex applied = getLastAppliedTermIndex();
         try {
@@ -235,8 +251,7 @@ final class GroupStateMachine extends BaseStateMachine {
             // docs/upstream/ratis-updater-loops-on-state-machine-errors.md
             throw new IOException("the state cannot be flushed: " + e.getMessage(), e);
         }
-        snapshot = applied;
-        return applied.getIndex();
+        return applied;
     }
 
     @Override

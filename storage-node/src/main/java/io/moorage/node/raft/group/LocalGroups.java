@@ -91,6 +91,10 @@ public final class LocalGroups implements AutoCloseable {
                 () -> requestSnapshot(replica.group()));
     }
 
+    LogRetention logRetention() {
+        return new LogRetention(config.raft().preserveLogEntries());
+    }
+
     private void requestSnapshot(UUID group) {
         client.takeSnapshot(group).whenComplete((reply, failure) -> {
             if (failure != null || !reply.isSuccess()) {

@@ -41,7 +41,7 @@ public final class RatisSettings {
         transport(p, config);
         elections(p, config);
         log(p, config);
-        snapshots(p, config);
+        snapshots(p);
         membership(p);
         return p;
     }
@@ -133,11 +133,8 @@ public final class RatisSettings {
         RaftServerConfigKeys.RetryCache.setExpiryTime(p, TimeDuration.valueOf(5, TimeUnit.SECONDS));
     }
 
-    private static void snapshots(RaftProperties p, NodeConfig config) {
-        // Purge the log up to the snapshot even if a member has not got it: a member that is away must not fill the
-        // others' disks.
-        RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(p, true);
-        RaftServerConfigKeys.Log.setPurgePreservationLogNum(p, config.raft().preserveLogEntries());
+    private static void snapshots(RaftProperties p) {
+        // LogRetention purges the log.
         RaftServerConfigKeys.Log.setPurgeGap(p, 128);
         // The leader notifies a member that is too far behind; the member copies a checkpoint (Replica.downloadState).
         RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(p, false);

@@ -1,0 +1,34 @@
+package io.moorage.node.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.moorage.node.kv.KeyValueStore.Mutation;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RocksKeyValueStoreTest {
+    @ParameterizedTest
+    @CsvSource({"1000, .sst", "10000, .blob"})
+    void compressesInlineValues(int valueBytes, String suffix, @TempDir Path directory) throws IOException {
+        try (RocksResources resources = new RocksResources(1 << 20, 16 << 20);
+                RocksKeyValueStore store = RocksKeyValueStore.open(directory, resources)) {
+            for (byte key = 0; key < 100; key++) {
+                store.write(List.of(), List.of(new Mutation(Family.DATA, new byte[] {key}, new byte[valueBytes])));
+            }
+            store.flush();
+            assertThat(store.get(Family.DATA, new byte[] {7})).isEqualTo(new byte[valueBytes]);
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            assertThat(files.filter(file -> file.toString().endsWith(suffix))
+                            .mapToLong(file -> file.toFile().length())
+                            .sum())
+                    .isBetween(1L, 10L * valueBytes);
+        }
+    }
+}
