@@ -120,7 +120,7 @@ class ControllersTest {
         var deployment = client.apps().deployments().inNamespace("default").withName("d");
         await().untilAsserted(
                         () -> assertThat(deployment.get()).hasFieldOrPropertyWithValue("status.readyReplicas", 2));
-        deployment.edit(live -> {
+        deployment.unlock().edit(live -> {
             live.getSpec().getTemplate().getSpec().getContainers().get(0).setImage("2");
             return live;
         });

@@ -109,7 +109,7 @@ class S3BucketsTest {
             assertThat(rule.prefix()).isEqualTo("tmp/");
             assertThat(rule.expirationDays()).isEqualTo(9);
         });
-        S3Fixture.resource("in.kubernetes").edit(volume -> {
+        S3Fixture.resource("in.kubernetes").unlock().edit(volume -> {
             volume.setSpec(VolumeSpecBuilder.builder(volume.getSpec())
                     .versioning(Versioning.ENABLED)
                     .build());
@@ -123,7 +123,7 @@ class S3BucketsTest {
     @Test
     void invalidPolicyDeniesEverythingUntilTheOwnerReplacesIt() {
         s3.createBucket(b -> b.bucket("invalid-policy"));
-        S3Fixture.resource("invalid-policy").edit(volume -> {
+        S3Fixture.resource("invalid-policy").unlock().edit(volume -> {
             volume.setSpec(VolumeSpecBuilder.builder(volume.getSpec())
                     .policy("{ not JSON")
                     .build());

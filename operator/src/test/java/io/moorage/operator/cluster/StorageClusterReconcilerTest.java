@@ -152,7 +152,7 @@ class StorageClusterReconcilerTest {
                     .atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(names(type.getKey())).containsAll(type.getValue()));
         }
-        nodes().edit(set -> {
+        nodes().unlock().edit(set -> {
             set.getMetadata().getLabels().put("theirs", "stays");
             set.getSpec().getTemplate().getSpec().getContainers().get(0).setImage("somebody/else:2");
             return set;
@@ -162,6 +162,7 @@ class StorageClusterReconcilerTest {
                 .configMaps()
                 .inNamespace(kubernetes.namespace())
                 .withName("main-nodes")
+                .unlock()
                 .edit(map -> {
                     map.getMetadata().getLabels().put("theirs", "stays");
                     map.setData(Map.of("node.yaml", "network: {}"));
@@ -267,6 +268,7 @@ class StorageClusterReconcilerTest {
                     .resources(StorageCluster.class)
                     .inNamespace(kubernetes.namespace())
                     .withName("other")
+                    .unlock()
                     .editStatus(other -> {
                         other.setStatus(StorageClusterStatusBuilder.builder()
                                 .updatingTo(environment(newImage).release())
@@ -382,7 +384,7 @@ class StorageClusterReconcilerTest {
 
     /** Says, as the controller of Kubernetes does, that new pods will have the present template. */
     private void observeTemplate() {
-        nodes().editStatus(set -> {
+        nodes().unlock().editStatus(set -> {
             set.setStatus(new StatefulSetStatusBuilder()
                     .withObservedGeneration(set.getMetadata().getGeneration())
                     .withUpdateRevision("new")

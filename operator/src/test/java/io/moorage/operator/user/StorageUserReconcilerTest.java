@@ -168,6 +168,7 @@ class StorageUserReconcilerTest {
                 .resources(StorageUser.class)
                 .inNamespace(kubernetes.namespace())
                 .withName("u")
+                .unlock()
                 .edit(user -> {
                     user.getMetadata().setAnnotations(Map.of(Moorage.ROTATE_ANNOTATION, rotation));
                     return user;
@@ -180,6 +181,7 @@ class StorageUserReconcilerTest {
                 .secrets()
                 .inNamespace(kubernetes.namespace())
                 .withName("u")
+                .unlock()
                 .edit(secret -> {
                     values.forEach((key, value) -> secret.getData().put(key, encode(value)));
                     return secret;

@@ -109,7 +109,7 @@ class SnapshotReconcilerTest {
         create("s", null);
         awaitReady("s", "True Kept");
         kubernetes.stopOperator();
-        kubernetes.client().resource(get("s")).edit(snapshot -> {
+        kubernetes.client().resource(get("s")).unlock().edit(snapshot -> {
             snapshot.addFinalizer("moorage.io/snapshot");
             return snapshot;
         });
@@ -140,7 +140,7 @@ class SnapshotReconcilerTest {
         awaitReady("s", "False VolumeNotFound");
         nodes.delete(group, get("s").getStatus().volumeId(), true);
         clock.ahead = Duration.ofSeconds(30);
-        kubernetes.client().resource(get("s")).edit(snapshot -> {
+        kubernetes.client().resource(get("s")).unlock().edit(snapshot -> {
             snapshot.getMetadata().setAnnotations(Map.of("example.org/touched", "true"));
             return snapshot;
         });

@@ -164,10 +164,14 @@ class VolumesOnStorageNodesTest {
         assertThat(snapshotNames("a", "b")).containsExactly("all", "all");
 
         ahead = Duration.ofMinutes(2);
-        kubernetes.client().resource(kubernetes.get(Snapshot.class, "all")).edit(present -> {
-            present.setSpec(new SnapshotSpec(null, new Reference("c"), "1m"));
-            return present;
-        });
+        kubernetes
+                .client()
+                .resource(kubernetes.get(Snapshot.class, "all"))
+                .unlock()
+                .edit(present -> {
+                    present.setSpec(new SnapshotSpec(null, new Reference("c"), "1m"));
+                    return present;
+                });
         await().atMost(PATIENCE).until(() -> kubernetes.get(Snapshot.class, "all") == null);
         assertThat(snapshotNames("a", "b")).isEmpty();
     }
@@ -314,6 +318,7 @@ class VolumesOnStorageNodesTest {
                 .resources(Volume.class)
                 .inNamespace(kubernetes.namespace())
                 .withName(name)
+                .unlock()
                 .edit(volume -> {
                     VolumeSpecBuilder spec = VolumeSpecBuilder.builder(volume.getSpec());
                     settings.accept(spec);
