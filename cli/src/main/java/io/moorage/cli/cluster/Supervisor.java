@@ -38,6 +38,12 @@ public final class Supervisor implements AutoCloseable {
     /** The operator's health and metrics are not served here. */
     private static final int UNUSED_PORT = 1;
 
+    /**
+     * The API server is in this process, so a late answer only means that the machine is busy. The client's default of 10 s is too
+     * short then, and the operator does not start if the first request of one informer times out.
+     */
+    private static final int KUBERNETES_TIMEOUT_MS = 120_000;
+
     private final LocalKubernetes kubernetes;
     private final KubernetesClient client;
     private final MoorageOperator operator;
@@ -50,6 +56,8 @@ public final class Supervisor implements AutoCloseable {
         Path kubeconfig = directory.resolve(Kubeconfig.FILE);
         Config config = new ConfigBuilder(Config.fromKubeconfig(kubeconfig.toFile()))
                 .withOnlyHttpWatches(true)
+                .withConnectionTimeout(KUBERNETES_TIMEOUT_MS)
+                .withRequestTimeout(KUBERNETES_TIMEOUT_MS)
                 .build();
         client = new KubernetesClientBuilder().withConfig(config).build();
         operator = new MoorageOperator(
