@@ -35,6 +35,7 @@ nav:
       - how-to/replicate-to-a-second-site.md
       - how-to/sign-in.md
       - how-to/handle-failures.md
+      - how-to/manage-disk-space.md
       - how-to/answer-alerts.md
       - how-to/recover-a-lost-majority.md
   - Reference:

@@ -184,6 +184,20 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 16h
         exp_samples: []
+  - name: space that stays low
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x1500'}
+      - {series: 'moorage_cluster_condition{namespace="storage", moorage_io_cluster="main", condition="SpaceLow", reason="DisksFilling"}', values: '1x30'}
+      - {series: 'moorage_cluster_condition{namespace="storage", moorage_io_cluster="other", condition="SpaceLow", reason="EnoughSpace"}', values: '0x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 10m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageSpaceLow", alertstate="firing", severity="warning", namespace="storage", moorage_io_cluster="main", reason="DisksFilling"}', value: 1}
   - name: a full disk
     interval: 1m
     input_series:

@@ -106,6 +106,15 @@ groups:
           runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragediskfull
           summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} is full.
           description: Writes fail with 507, unless other nodes take them. Reads and deletes work.
+      - alert: MoorageSpaceLow
+        expr: max by (namespace, moorage_io_cluster, reason) (moorage_cluster_condition{condition="SpaceLow"}) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragespacelow
+          summary: "StorageCluster {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} is low on disk space: {{ $labels.reason }}."
+          description: The condition SpaceLow has the numbers, and says what to do.
       - alert: MoorageDiskFillsUp
         # The value is the time until the disk is full, at the average rate of the last day.
         expr: >-

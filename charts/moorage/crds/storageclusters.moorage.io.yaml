@@ -5512,6 +5512,20 @@ spec:
                 default: {}
                 description: Disk of each storage node.
                 properties:
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: "Size up to which the operator enlarges the PersistentVolumeClaims by itself. All grow by half when one disk is within 10 percentage points of warnUsedPercent. The StorageClass must allow volume expansion. If omitted, or not above size, they grow only with size. Must be a quantity of at least 1Gi, such as 1Ti."
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: "must be a quantity of at least 1Gi, such as 1Ti"
+                      rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Gi')) >= 0
+                  overcommitPercent:
+                    description: "Limit for the sum of size times replicas of all Volumes, in percent of the disk space: 200 promises each byte twice. A new Volume or a larger size beyond it is refused; existing Volumes keep serving. Volumes without a size do not count. If omitted, there is no limit. From 1 to 100000."
+                    maximum: 100000
+                    minimum: 1
+                    type: integer
                   size:
                     anyOf:
                     - type: integer
@@ -5530,6 +5544,12 @@ spec:
                     maxLength: 253
                     minLength: 1
                     type: string
+                  warnUsedPercent:
+                    default: 80
+                    description: "Use of any one disk, in percent, from which the condition SpaceLow is True. Defaults to 80. From 20 to 99."
+                    maximum: 99
+                    minimum: 20
+                    type: integer
                   whenDeleted:
                     default: Retain
                     description: "What happens to the PersistentVolumeClaims, and so to the data, when the StorageCluster is deleted. Defaults to Retain."
@@ -5660,7 +5680,7 @@ spec:
                 format: int64
                 type: integer
               conditions:
-                description: "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec)."
+                description: "Conditions of the types Ready, Progressing (the operator is changing something), Degraded (it works, but differs from the spec) and SpaceLow (disks fill up, or are overcommitted)."
                 items:
                   properties:
                     lastTransitionTime:
@@ -5882,6 +5902,10 @@ spec:
                 x-kubernetes-list-type: map
               observedGeneration:
                 description: metadata.generation of the spec that the operator processed last.
+                type: integer
+              promisedBytes:
+                description: "Disk space that Volumes were promised: the sum of size times replicas, in bytes."
+                format: int64
                 type: integer
               readyNodes:
                 description: Number of storage nodes in state Ready or Cordoned.
@@ -11492,6 +11516,20 @@ spec:
                 default: {}
                 description: Disk of each storage node.
                 properties:
+                  maxSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: "Size up to which the operator enlarges the PersistentVolumeClaims by itself. All grow by half when one disk is within 10 percentage points of warnUsedPercent. The StorageClass must allow volume expansion. If omitted, or not above size, they grow only with size. Must be a quantity of at least 1Gi, such as 1Ti."
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: "must be a quantity of at least 1Gi, such as 1Ti"
+                      rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Gi')) >= 0
+                  overcommitPercent:
+                    description: "Limit for the sum of size times replicas of all Volumes, in percent of the disk space: 200 promises each byte twice. A new Volume or a larger size beyond it is refused; existing Volumes keep serving. Volumes without a size do not count. If omitted, there is no limit. From 1 to 100000."
+                    maximum: 100000
+                    minimum: 1
+                    type: integer
                   size:
                     anyOf:
                     - type: integer
@@ -11510,6 +11548,12 @@ spec:
                     maxLength: 253
                     minLength: 1
                     type: string
+                  warnUsedPercent:
+                    default: 80
+                    description: "Use of any one disk, in percent, from which the condition SpaceLow is True. Defaults to 80. From 20 to 99."
+                    maximum: 99
+                    minimum: 20
+                    type: integer
                   whenDeleted:
                     default: Retain
                     description: "What happens to the PersistentVolumeClaims, and so to the data, when the StorageCluster is deleted. Defaults to Retain."
@@ -11640,7 +11684,7 @@ spec:
                 format: int64
                 type: integer
               conditions:
-                description: "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec)."
+                description: "Conditions of the types Ready, Progressing (the operator is changing something), Degraded (it works, but differs from the spec) and SpaceLow (disks fill up, or are overcommitted)."
                 items:
                   properties:
                     lastTransitionTime:
@@ -11862,6 +11906,10 @@ spec:
                 x-kubernetes-list-type: map
               observedGeneration:
                 description: metadata.generation of the spec that the operator processed last.
+                type: integer
+              promisedBytes:
+                description: "Disk space that Volumes were promised: the sum of size times replicas, in bytes."
+                format: int64
                 type: integer
               readyNodes:
                 description: Number of storage nodes in state Ready or Cordoned.

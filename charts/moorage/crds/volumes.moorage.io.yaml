@@ -874,6 +874,10 @@ spec:
                     description: "Primary, Demoting, Standby, Resyncing, Promoting or Fenced. Only a Primary accepts writes."
                     type: string
                 type: object
+              sizeBytes:
+                description: "The size that is in effect, in bytes; 0 if there is none. Less than spec.size while the StorageCluster cannot promise that much."
+                format: int64
+                type: integer
               used:
                 description: "usedBytes in a readable form, such as 1.5Gi."
                 type: string
@@ -1760,6 +1764,10 @@ spec:
                     description: "Primary, Demoting, Standby, Resyncing, Promoting or Fenced. Only a Primary accepts writes."
                     type: string
                 type: object
+              sizeBytes:
+                description: "The size that is in effect, in bytes; 0 if there is none. Less than spec.size while the StorageCluster cannot promise that much."
+                format: int64
+                type: integer
               used:
                 description: "usedBytes in a readable form, such as 1.5Gi."
                 type: string

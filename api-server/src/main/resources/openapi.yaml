@@ -477,7 +477,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/GroupRecovery'}}}}
       responses: {'200': {description: 'What is lost, and if the group was recovered, its new id'}, default: {$ref: '#/components/responses/Problem'}}
   /storage/health:
-    get: {summary: 'Report the health of the cluster: volumes, replicas, lag, leaders, nodes', responses: {'200': {description: The report}}}
+    get: {summary: 'Report the health of the cluster: volumes, replicas, lag, leaders, nodes, low disk space', responses: {'200': {description: The report}}}
   /storage/health/live:
     get: {summary: Liveness probe, security: [], responses: {'200': {description: The process is alive}}}
   /storage/health/ready:

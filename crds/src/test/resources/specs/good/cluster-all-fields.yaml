@@ -20,6 +20,9 @@ spec:
     raft.election-timeout: 2s
   storage:
     size: 500Gi
+    maxSize: 2Ti
+    warnUsedPercent: 85
+    overcommitPercent: 200
     storageClassName: fast
     whenDeleted: Delete
     whenScaled: Delete

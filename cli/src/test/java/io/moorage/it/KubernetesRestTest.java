@@ -19,10 +19,15 @@ import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.NodeStatusBuilder;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageClusterSpec;
 import io.moorage.crds.StorageClusterSpec.MaintenanceMode;
+import io.moorage.crds.StorageClusterSpecBuilder;
+import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.DeletedVolume;
 import io.moorage.crds.StorageClusterStatusBuilder;
+import io.moorage.crds.StorageSpecBuilder;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.crds.VolumeStatusBuilder;
@@ -188,7 +193,7 @@ class KubernetesRestTest {
         HttpResponse<byte[]> patched =
                 rest.send("PATCH", "/storage/volumes/slow?wait=0s", "{\"quota\":{\"entries\":7}}");
         assertStatus(patched, 202);
-        admin.resource(resource("slow")).edit(volume -> {
+        admin.resource(resource("slow")).unlock().edit(volume -> {
             volume.addFinalizer("example.org/slow");
             return volume;
         });
@@ -198,7 +203,7 @@ class KubernetesRestTest {
         await().untilAsserted(() ->
                 assertProblem(rest.send("GET", "/storage/volumes/slow/files/f", null), 404, "volume-not-found"));
         assertProblem(rest.send("POST", "/storage/volumes?wait=0s", "{\"name\":\"slow\"}"), 409, "already-exists");
-        admin.resource(resource("slow")).edit(volume -> {
+        admin.resource(resource("slow")).unlock().edit(volume -> {
             volume.removeFinalizer("example.org/slow");
             return volume;
         });
@@ -304,7 +309,7 @@ class KubernetesRestTest {
     void volumeWithAnUnsupportedSettingIsDegradedAndUsable() throws Exception {
         assertStatus(rest.send("POST", "/storage/volumes", "{\"name\":\"modest\"}"), 201);
         operator.setPaused(true);
-        admin.resource(resource("modest")).editStatus(volume -> {
+        admin.resource(resource("modest")).unlock().editStatus(volume -> {
             volume.setStatus(VolumeStatusBuilder.builder(volume.getStatus())
                     .conditions(List.of(new ConditionBuilder()
                             .withType(Moorage.READY)
@@ -322,6 +327,67 @@ class KubernetesRestTest {
             assertThat(status.get("reason").asText()).isEqualTo("spec.compression is not supported");
         });
         assertStatus(rest.send("PUT", "/storage/volumes/modest/files/f", "x"), 201);
+    }
+
+    @Test
+    void sizeBeyondTheOvercommitLimitIsRefusedAndLeavesNothing() throws Exception {
+        String thin = "{\"name\":\"thin\",\"quota\":{\"bytes\":2000000}}";
+        assertStatus(rest.send("POST", "/storage/volumes", thin), 201);
+        var resource = admin.resources(StorageCluster.class)
+                .inNamespace(ApiServerFixture.NAMESPACE)
+                .withName("local");
+        StorageCluster before = resource.get();
+        try {
+            changeCluster(
+                    StorageClusterSpecBuilder.builder(before.getSpec())
+                            .storage(StorageSpecBuilder.builder()
+                                    .overcommitPercent(100)
+                                    .build())
+                            .build(),
+                    StorageClusterStatusBuilder.builder(before.getStatus())
+                            .nodes(before.getStatus().nodes().stream()
+                                    .map(node -> NodeStatusBuilder.builder(node)
+                                            .capacityBytes(1000L)
+                                            .build())
+                                    .toList())
+                            .conditions(List.of(new ConditionBuilder()
+                                    .withType(Moorage.SPACE_LOW)
+                                    .withStatus("True")
+                                    .withMessage("low")
+                                    .build()))
+                            .build(),
+                    "low");
+            assertProblem(rest.send("POST", "/storage/volumes", thin.replace("thin", "thick")), 507, "quota-exceeded");
+            assertThat(resource("thick")).isNull();
+            assertProblem(
+                    rest.send("PATCH", "/storage/volumes/thin", "{\"quota\":{\"bytes\":3000000}}"),
+                    507,
+                    "quota-exceeded");
+            assertStatus(rest.send("POST", "/storage/volumes", thin), 200);
+            assertStatus(rest.send("PUT", "/storage/volumes/thin/files/f", "x"), 201);
+        } finally {
+            changeCluster(before.getSpec(), before.getStatus(), "");
+        }
+    }
+
+    /** Returns when the API server shows the warning of the status. */
+    private static void changeCluster(StorageClusterSpec spec, StorageClusterStatus status, String spaceWarning) {
+        var resource = admin.resources(StorageCluster.class)
+                .inNamespace(ApiServerFixture.NAMESPACE)
+                .withName("local");
+        resource.edit(changed -> {
+            changed.setSpec(spec);
+            return changed;
+        });
+        resource.editStatus(changed -> {
+            changed.setStatus(status);
+            return changed;
+        });
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> json(rest.send("GET", "/storage/health", null))
+                        .get("spaceWarning")
+                        .asText()
+                        .equals(spaceWarning));
     }
 
     @Test
@@ -360,7 +426,7 @@ class KubernetesRestTest {
                         "/storage/volumes",
                         "{\"name\":\"labelled\",\"labels\":{\"team\":\"a\",\"tier\":\"1\"}}"),
                 201);
-        admin.resource(resource("labelled")).edit(volume -> {
+        admin.resource(resource("labelled")).unlock().edit(volume -> {
             volume.getMetadata().getLabels().put("app.kubernetes.io/instance", "release");
             return volume;
         });

@@ -16,6 +16,12 @@ public final class Moorage {
     public static final String PROGRESSING = "Progressing";
     public static final String DEGRADED = "Degraded";
 
+    /** Type of a StorageCluster's condition: disks fill up, or Volumes were promised too much. */
+    public static final String SPACE_LOW = "SpaceLow";
+
+    /** Reason of a condition: the sizes of Volumes exceed spec.storage.overcommitPercent. */
+    public static final String OVERCOMMITTED = "Overcommitted";
+
     /** Reason of a Ready condition: this version does not support a feature that the spec asks for. */
     public static final String NOT_SUPPORTED = "NotSupported";
 

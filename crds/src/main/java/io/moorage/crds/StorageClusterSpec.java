@@ -213,6 +213,25 @@ public record StorageClusterSpec(
             Quantity size,
 
             @JsonPropertyDescription(
+                    "Size up to which the operator enlarges the PersistentVolumeClaims by itself. All grow by half when one disk is within 10 percentage points of warnUsedPercent. The StorageClass must allow volume expansion. If omitted, or not above size, they grow only with size.")
+            @ValidationRule(
+                    value = "isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Gi')) >= 0",
+                    message = "must be a quantity of at least 1Gi, such as 1Ti")
+            Quantity maxSize,
+
+            @JsonPropertyDescription("Use of any one disk, in percent, from which the condition SpaceLow is True.")
+            @Default("80")
+            @Min(20)
+            @Max(99)
+            Integer warnUsedPercent,
+
+            @JsonPropertyDescription(
+                    "Limit for the sum of size times replicas of all Volumes, in percent of the disk space: 200 promises each byte twice. A new Volume or a larger size beyond it is refused; existing Volumes keep serving. Volumes without a size do not count. If omitted, there is no limit.")
+            @Min(1)
+            @Max(100_000)
+            Integer overcommitPercent,
+
+            @JsonPropertyDescription(
                     "StorageClass of the PersistentVolumeClaims. If omitted, the default StorageClass. Cannot be changed.")
             @Size(min = 1, max = 253)
             String storageClassName,
@@ -233,6 +252,7 @@ public record StorageClusterSpec(
             DeletionPolicy whenMachineDrained) {
         public StorageSpec {
             size = size == null ? new Quantity("10Gi") : size;
+            warnUsedPercent = warnUsedPercent == null ? 80 : warnUsedPercent;
             whenDeleted = whenDeleted == null ? DeletionPolicy.RETAIN : whenDeleted;
             whenScaled = whenScaled == null ? DeletionPolicy.RETAIN : whenScaled;
             whenMachineDrained = whenMachineDrained == null ? DeletionPolicy.RETAIN : whenMachineDrained;

@@ -17,7 +17,7 @@ public record StorageClusterStatus(
         Long observedGeneration,
 
         @JsonPropertyDescription(
-                "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec).")
+                "Conditions of the types Ready, Progressing (the operator is changing something), Degraded (it works, but differs from the spec) and SpaceLow (disks fill up, or are overcommitted).")
         List<Condition> conditions,
 
         @JsonPropertyDescription("Number of storage nodes in state Ready or Cordoned.") @StatusReplicas
@@ -43,6 +43,9 @@ public record StorageClusterStatus(
 
         @JsonPropertyDescription("usedBytes in percent of capacityBytes.")
         Integer usedPercent,
+
+        @JsonPropertyDescription("Disk space that Volumes were promised: the sum of size times replicas, in bytes.")
+        Long promisedBytes,
 
         @JsonPropertyDescription("State of the API servers.")
         ApiStatus api,

@@ -38,6 +38,10 @@ public record VolumeStatus(
         @JsonPropertyDescription("Sum of the sizes of all entries in bytes. spec.size limits it.")
         Long logicalBytes,
 
+        @JsonPropertyDescription(
+                "The size that is in effect, in bytes; 0 if there is none. Less than spec.size while the StorageCluster cannot promise that much.")
+        Long sizeBytes,
+
         @JsonPropertyDescription("Bytes that the volume takes on each replica, including snapshots.")
         Long usedBytes,
 

@@ -99,6 +99,7 @@ public final class HealthApi {
         json.put("status", unavailable ? "Unavailable" : degraded ? "Degraded" : "Ready");
         json.put("reason", reason);
         json.put("rebalancing", plane.rebalancing());
+        json.put("spaceWarning", plane.spaceWarning());
         json.put("volumes", volumes.stream().map(VolumesApi::json).toList());
         json.put("nodes", nodes.stream().map(NodesApi::json).toList());
         exchange.json(200, json);

@@ -1,5 +1,6 @@
 package io.moorage.api.kubernetes;
 
+import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.api.cluster.VolumeSettings;
 import io.moorage.api.security.token.TokenVerifier;
 import io.moorage.client.MoorageClient;
@@ -12,6 +13,7 @@ import io.moorage.client.control.ControlPlane.VolumeRequest;
 import io.moorage.client.control.ControlPlane.VolumeUpdate;
 import io.moorage.client.control.GroupControl;
 import io.moorage.client.control.ManagedVolume;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.Volume;
@@ -235,6 +237,17 @@ public final class KubernetesControlPlane implements ControlPlane {
                 .map(moving -> moving.message() + "; " + ByteSize.format(moving.movedBytes()) + " done, about "
                         + ByteSize.format(moving.remainingBytes()) + " left, "
                         + (moving.remainingSeconds() / 60 + 1) + " min")
+                .orElse("");
+    }
+
+    @Override
+    public String spaceWarning() {
+        return watch.cluster().map(StorageCluster::getStatus).stream()
+                .flatMap(status -> status.conditions().stream())
+                .filter(condition ->
+                        Moorage.SPACE_LOW.equals(condition.getType()) && "True".equals(condition.getStatus()))
+                .map(Condition::getMessage)
+                .findFirst()
                 .orElse("");
     }
 

@@ -13,10 +13,12 @@ import io.moorage.client.control.ControlPlane.VolumeRequest;
 import io.moorage.client.control.ControlPlane.VolumeUpdate;
 import io.moorage.client.control.ManagedVolume;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec;
+import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MetadataItem;
@@ -236,6 +238,13 @@ final class KubernetesVolumes implements VolumeSettings {
             checkAdoptsNothing(request.name());
         }
         desired.setSpec(settings.apply(desired.getSpec()));
+        Optional<MoorageException> refusal = refusalOfSize(desired, request.quotaBytes());
+        // A repeated request, or one that brings back a deleted volume, needs no new promise.
+        if (refusal.isPresent()
+                && read(request.name()) == null
+                && live.stored(request.name()).isEmpty()) {
+            throw refusal.get();
+        }
         long end = System.nanoTime() + wait.toNanos();
         Volume there;
         boolean existed = false;
@@ -250,6 +259,29 @@ final class KubernetesVolumes implements VolumeSettings {
         }
         watch.forgetQuery(request.name());
         return new Creation(await(there, VolumeResources::isUsable, end), existed);
+    }
+
+    /** Anticipates the operator's decision, so that the caller gets an error instead of a Volume that waits. */
+    private Optional<MoorageException> refusalOfSize(Volume volume, long sizeBytes) {
+        String name = volume.getMetadata().getName();
+        long othersBytes = PromisedSpace.totalBytes(
+                watch.volumes().stream()
+                        .filter(other -> !other.getMetadata().getName().equals(name)),
+                PromisedSpace::grantedBytes);
+        return watch.cluster()
+                .flatMap(cluster -> PromisedSpace.refusal(
+                        cluster, othersBytes, sizeBytes, volume.getSpec().replicas(), ByteSize::formatQuantity))
+                .map(why -> new MoorageException(ErrorCode.ERROR_CODE_QUOTA_EXCEEDED, "volume '" + name + "': " + why));
+    }
+
+    private void checkGrowth(Volume volume, VolumeUpdate update) {
+        long sizeBytes = PromisedSpace.bytes(volume.getSpec().size());
+        Optional<MoorageException> refusal = update.quotaBytes()
+                .filter(wanted -> sizeBytes > 0 && wanted > sizeBytes)
+                .flatMap(wanted -> refusalOfSize(volume, wanted));
+        if (refusal.isPresent()) {
+            throw refusal.get();
+        }
     }
 
     /** The operator would give a new Volume the data of a deleted one of its name, instead of cloning. */
@@ -304,7 +336,10 @@ final class KubernetesVolumes implements VolumeSettings {
         Volume patched = patcher.patch(
                 resource(name),
                 "patch volume '" + name + "'",
-                volume -> VolumeResources.patch(require(name, volume), update),
+                volume -> {
+                    checkGrowth(require(name, volume), update);
+                    return VolumeResources.patch(volume, update);
+                },
                 () -> notFound(name));
         long generation = generation(patched);
         Volume after =

@@ -319,9 +319,12 @@ final class VolumeResources {
                 ManagedVolume.of(merged(resource, home, live), home.get().group(), replicas, live.snapshot());
         Optional<Condition> unsupported = ready(resource)
                 .filter(ready -> "False".equals(ready.getStatus()))
-                .filter(ready -> ready.getReason() != null && ready.getReason().endsWith(Moorage.NOT_SUPPORTED));
+                .filter(ready -> ready.getReason() != null && ready.getReason().endsWith(Moorage.NOT_SUPPORTED))
+                .or(() -> condition(resource, Moorage.DEGRADED)
+                        .filter(degraded -> Moorage.OVERCOMMITTED.equals(degraded.getReason())));
         if (status.phase() == ManagedVolume.Phase.READY && unsupported.isPresent()) {
-            // It works, but lacks a requested feature. Other reasons repeat what the nodes report here directly.
+            // It works, but lacks a requested feature or size. Other reasons repeat what the nodes report here
+            // directly.
             return new ManagedVolume(
                     status.volume(),
                     status.group(),

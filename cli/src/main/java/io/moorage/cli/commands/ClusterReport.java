@@ -44,6 +44,7 @@ record ClusterReport(
         String status,
         String reason,
         String rebalancing,
+        String spaceWarning,
         List<ProcessReport> nodes,
         List<ProcessReport> apiServers,
         ProcessReport supervisor,
@@ -157,6 +158,7 @@ record ClusterReport(
                 anyRuns ? health.path("status").asText("Unavailable") : "Stopped",
                 reason,
                 health.path("rebalancing").asText(),
+                health.path("spaceWarning").asText(),
                 nodes,
                 apiServers(cluster),
                 process(cluster, cluster.supervisor(), MissingNode.getInstance()),
@@ -180,6 +182,7 @@ record ClusterReport(
                 health.path("status").asText(),
                 health.path("reason").asText(),
                 health.path("rebalancing").asText(),
+                health.path("spaceWarning").asText(),
                 nodes,
                 List.of(),
                 null,
@@ -285,6 +288,7 @@ record ClusterReport(
         json.put("status", status);
         json.put("reason", reason);
         json.put("rebalancing", rebalancing);
+        json.put("spaceWarning", spaceWarning);
         json.put("nodes", nodes.stream().map(ProcessReport::json).toList());
         json.put("apiServer", apiServers.isEmpty() ? null : apiServers.get(0).json());
         json.put("apiServers", apiServers.stream().map(ProcessReport::json).toList());

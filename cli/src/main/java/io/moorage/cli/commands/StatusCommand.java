@@ -64,6 +64,9 @@ public final class StatusCommand extends CliCommand {
         session.print((report.directory() == null ? "Cluster" : "Cluster in " + report.directory()) + ", API "
                 + report.api() + ": " + report.status()
                 + (report.reason().isEmpty() ? "" : " (" + report.reason() + ")"));
+        if (!report.spaceWarning().isEmpty()) {
+            session.print("Space is low: " + report.spaceWarning());
+        }
         if (!report.rebalancing().isEmpty()) {
             session.print("Rebalancing: " + report.rebalancing());
         }

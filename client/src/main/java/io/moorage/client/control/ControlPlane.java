@@ -201,6 +201,11 @@ public interface ControlPlane extends AutoCloseable {
         return "";
     }
 
+    /** Why disk space is low, and what to do; "" if it is not. */
+    default String spaceWarning() {
+        return "";
+    }
+
     /** Explains why the control plane's answers may be out of date; "" if they are not. */
     default String trouble() {
         return "";

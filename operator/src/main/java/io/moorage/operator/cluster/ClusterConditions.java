@@ -4,7 +4,9 @@ import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.DeploymentStatus;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageClusterSpec;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.crds.StorageClusterStatus.UpdateStatus;
@@ -12,6 +14,7 @@ import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.StatusConditions;
+import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
 import java.util.List;
 import java.util.Optional;
@@ -42,6 +45,7 @@ final class ClusterConditions {
         setReady(conditions, round, api, podProblem);
         setProgressing(conditions, round, paused);
         setDegraded(conditions, round, nodes, podProblem);
+        setSpaceLow(conditions, cluster.getSpec(), nodes, round.promisedBytes);
         return conditions.list();
     }
 
@@ -158,8 +162,48 @@ final class ClusterConditions {
         }
     }
 
+    static void setSpaceLow(
+            StatusConditions conditions, StorageClusterSpec spec, List<NodeStatus> nodes, long promisedBytes) {
+        int warnPercent = spec.storage().warnUsedPercent();
+        List<String> filling = nodes.stream()
+                .filter(node -> usedPercent(node) >= warnPercent || node.state().equals("Full"))
+                .map(node -> node.name() + " (" + usedPercent(node) + "%)")
+                .toList();
+        long limitBytes = PromisedSpace.limitBytes(spec, nodes).orElse(Long.MAX_VALUE);
+        if (!filling.isEmpty()) {
+            conditions.set(
+                    Moorage.SPACE_LOW,
+                    true,
+                    "DisksFilling",
+                    "disks fill up: " + String.join(", ", filling) + "; spec.storage.warnUsedPercent is " + warnPercent
+                            + "; raise spec.storage." + (spec.storage().maxSize() == null ? "size" : "maxSize")
+                            + " or spec.nodes, or delete data");
+        } else if (promisedBytes > limitBytes) {
+            conditions.set(
+                    Moorage.SPACE_LOW,
+                    true,
+                    Moorage.OVERCOMMITTED,
+                    "volumes were promised " + ByteSize.formatQuantity(promisedBytes)
+                            + ", but spec.storage.overcommitPercent of "
+                            + spec.storage().overcommitPercent() + " allows " + ByteSize.formatQuantity(limitBytes)
+                            + "; raise that field, spec.storage.size or spec.nodes, or delete volumes");
+        } else {
+            conditions.set(
+                    Moorage.SPACE_LOW,
+                    false,
+                    "EnoughSpace",
+                    "no storage node reports that " + warnPercent + "% of its disk is used");
+        }
+    }
+
+    /** 0 if the node does not answer. */
+    private static long usedPercent(NodeStatus node) {
+        Long capacity = node.capacityBytes();
+        return capacity == null || capacity == 0 ? 0 : 100 * (capacity - node.freeBytes()) / capacity;
+    }
+
     /**
-     * Records an event for Ready and for Degraded if their status or reason changed, and when an update begins to wait. {@link EventRecorder} merges two
+     * Records an event for Ready, Degraded and SpaceLow if their status or reason changed, and when an update begins to wait. {@link EventRecorder} merges two
      * events that say the same.
      */
     static void recordChanges(EventRecorder events, StorageCluster cluster, StorageClusterStatus next) {
@@ -169,6 +213,8 @@ final class ClusterConditions {
                 .ifPresent(ready -> recordChange(events, cluster, ready, "True"));
         StatusConditions.findChanged(previous, next.conditions(), Moorage.DEGRADED)
                 .ifPresent(degraded -> recordChange(events, cluster, degraded, "False"));
+        StatusConditions.findChanged(previous, next.conditions(), Moorage.SPACE_LOW)
+                .ifPresent(low -> recordChange(events, cluster, low, "False"));
         StatusConditions.findChanged(previous, next.conditions(), Moorage.PROGRESSING)
                 .filter(progressing -> progressing.getReason().equals(UPDATE_WAITS))
                 .ifPresent(progressing -> events.normal(cluster, UPDATE_WAITS, progressing.getMessage()));

@@ -26,6 +26,7 @@ final class ClusterMetrics {
     private final Map<ResourceID, Instant> rounds = new HashMap<>();
     private final MultiGauge lastRound;
     private final MultiGauge condition;
+    private final MultiGauge promised;
     private final MultiGauge leader;
     private final MultiGauge replica;
     private final MultiGauge lag;
@@ -37,6 +38,7 @@ final class ClusterMetrics {
                 "Unix time at which the operator last went through all its tasks for the cluster");
         condition = gauge(
                 registry, "moorage.cluster.condition", "Condition of the StorageCluster: 1 if it is True, 0 if not");
+        promised = gauge(registry, "moorage.cluster.promised.bytes", "Sum of size times replicas of all Volumes");
         leader = gauge(registry, "moorage.group.has.leader", "1 if the Raft group has a leader, 0 if not");
         replica = gauge(registry, "moorage.replica.state", "1 for the state that the replica is in");
         lag = gauge(
@@ -71,6 +73,7 @@ final class ClusterMetrics {
                                 tags(id).and("condition", each.getType(), "reason", each.getReason()),
                                 each.getStatus().equals("True") ? 1 : 0))),
                 true);
+        promised.register(rows((id, status) -> Stream.of(Row.of(tags(id), status.promisedBytes()))), true);
         leader.register(
                 rows((id, status) ->
                         status.groups().stream().map(group -> Row.of(tags(id, group), group.leader() == null ? 0 : 1))),

@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.membership.MembershipPolicy;
+import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec.MaintenanceMode;
 import io.moorage.crds.StorageClusterStatus.TlsStatus;
@@ -43,6 +44,9 @@ final class ClusterRound {
 
     final GroupPlan plan;
     final Instant now;
+
+    /** The sum of size times replicas of all Volumes. */
+    final long promisedBytes;
     /** Why groups are not at full strength, one sentence for each such group. */
     final List<String> groupProblems;
 
@@ -76,6 +80,8 @@ final class ClusterRound {
         this.claims = informers.get(cluster, PersistentVolumeClaim.class);
         this.nodeCount = nodeCount;
         this.now = now;
+        this.promisedBytes =
+                PromisedSpace.totalBytes(informers.get(cluster, Volume.class).stream(), PromisedSpace::grantedBytes);
         draining.addAll(nodeCount.leaving());
         cluster.getSpec().maintenance().stream()
                 .filter(maintenance -> maintenance.mode() == MaintenanceMode.DRAIN)

@@ -95,6 +95,7 @@ final class ClusterStatusAssembler {
                 .capacityBytes(capacity)
                 .usedBytes(used)
                 .usedPercent(capacity == 0 ? 0 : (int) (100 * used / capacity))
+                .promisedBytes(round.promisedBytes)
                 .api(api(cluster, api, round.apiPods))
                 .tls(round.tls)
                 .nodes(nodes)

@@ -1,5 +1,6 @@
 package io.moorage.operator.cluster;
 
+import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec.NodeAutoscaling;
 import io.moorage.crds.StorageClusterStatus;
@@ -56,7 +57,7 @@ record NodeAutoscaler(int nodes, String reason) {
                 .filter(replicas -> replicas != null)
                 .max(Integer::compare)
                 .orElse(1);
-        if (nodes > Math.max(bounds.minNodes(), mostReplicas)) {
+        if (nodes > Math.max(bounds.minNodes(), mostReplicas) && keepsPromises(cluster, status)) {
             double usedAfterRemoval = used * nodes / (nodes - 1);
             if (usedAfterRemoval < bounds.targetUsedPercent() - REMOVAL_MARGIN_PERCENT) {
                 return setNodes(
@@ -67,6 +68,13 @@ record NodeAutoscaler(int nodes, String reason) {
             }
         }
         return Optional.empty();
+    }
+
+    /** Whether the Volumes stay within spec.storage.overcommitPercent with one node less. */
+    private static boolean keepsPromises(StorageCluster cluster, StorageClusterStatus status) {
+        int nodes = cluster.getSpec().nodes();
+        return PromisedSpace.limitBytes(cluster.getSpec(), status.nodes()).stream()
+                .allMatch(limit -> status.promisedBytes() <= limit / nodes * (nodes - 1));
     }
 
     private static Optional<NodeAutoscaler> setNodes(int nodes, String reason) {

@@ -23,6 +23,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus;
@@ -49,6 +50,7 @@ import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.volume.DeletedVolumes;
 import io.moorage.protocol.BuildVersion;
 import java.time.Duration;
@@ -90,6 +92,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link ExtentTasks} keeps the extents that groups store for each other in order, and moves some to emptier disks.
  *   <li>{@link DiskReplacement} gives up a disk whose machine was lost or drained.
  *   <li>{@link DeletedVolumes} deletes data whose Volume or Snapshot was deleted.
+ *   <li>{@link DiskGrowth} enlarges disks that fill up.
  *   <li>{@link NodeAutoscaler} changes spec.nodes, and only while nothing else changes.
  * </ol>
  *
@@ -437,7 +440,10 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
 
     private StorageClusterStatus autoscale(
             ClusterRound round, StorageClusterStatus status, KubernetesClient kubernetes) {
-        boolean settled = !round.busy && round.groupProblems.isEmpty() && round.problems.isEmpty();
+        // Larger disks come first, because no data has to move; but they may take too long.
+        boolean awaitsDisks = DiskGrowth.step(round.cluster, round.snapshot.nodes(), round.claims, kubernetes, events)
+                && !StatusConditions.isTrue(status.conditions(), Moorage.SPACE_LOW);
+        boolean settled = !awaitsDisks && !round.busy && round.groupProblems.isEmpty() && round.problems.isEmpty();
         Optional<NodeAutoscaler> change = NodeAutoscaler.decide(round.cluster, status, settled, round.now);
         if (change.isEmpty()) {
             return status;

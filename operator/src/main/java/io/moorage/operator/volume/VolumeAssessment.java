@@ -92,6 +92,11 @@ record VolumeAssessment(
                 progressing.isPresent() || notReady.isPresent() ? NextRound.AFTER_BACK_OFF : NextRound.ROUTINE);
     }
 
+    /** Adds a difference from the spec, unless there is a problem with the replicas, which matters more. */
+    VolumeAssessment orDegradedBy(Optional<Explanation> why) {
+        return new VolumeAssessment(group, volume, ready, readiness, progressing, degraded.or(() -> why), next);
+    }
+
     private static Optional<Explanation> notReady(Volume resource, GroupVolumes group) {
         return unsupportedFields(resource.getSpec())
                 .or(() -> group.hasLeader() && group.volumesKnown()

@@ -1,9 +1,9 @@
 package io.moorage.operator.volume;
 
-import io.fabric8.kubernetes.api.model.Quantity;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.ChangeFeed;
@@ -28,8 +28,6 @@ import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MoveTree;
 import io.moorage.protocol.v1.VersioningState;
-import java.math.BigDecimal;
-import java.math.RoundingMode;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
@@ -51,16 +49,17 @@ final class VolumeLifecycle {
     private static final long CARRY_OVER_NANOS = Duration.ofSeconds(2).toNanos();
 
     private static final Logger LOG = LoggerFactory.getLogger(VolumeLifecycle.class);
-    private static final BigDecimal MAX_BYTES = BigDecimal.valueOf(Long.MAX_VALUE);
 
     private final VolumeCatalogs catalogs;
     private final VolumeRestores restores;
     private final EventRecorder events;
+    private final SizeAdmission sizes;
 
-    VolumeLifecycle(VolumeCatalogs catalogs, VolumeRestores restores, EventRecorder events) {
+    VolumeLifecycle(VolumeCatalogs catalogs, VolumeRestores restores, EventRecorder events, SizeAdmission sizes) {
         this.catalogs = catalogs;
         this.restores = restores;
         this.events = events;
+        this.sizes = sizes;
     }
 
     /** @return empty if there is no catalog that is new enough: try again soon */
@@ -98,6 +97,10 @@ final class VolumeLifecycle {
                     "StorageCluster " + cluster.getMetadata().getName()
                             + " is paused; the volume will be created when it is resumed")));
         } else if (location instanceof VolumeLocation.Selected selected) {
+            Optional<Explanation> refusal = sizes.admit(volume, cluster);
+            if (refusal.isPresent()) {
+                return refusal.map(VolumeAssessment::unavailable);
+            }
             selected.group().plan();
             return Optional.of(VolumeAssessment.creating(
                     selected.group(),
@@ -194,8 +197,17 @@ final class VolumeLifecycle {
                             + ByteSize.formatQuantity(volume.getUsage().getLogicalBytes()) + ")");
         }
         io.moorage.protocol.v1.VolumeSpec desired = desiredSpec(volume.getSpec(), resource, cluster);
+        long quotaBytes = volume.getSpec().getQuotaBytes();
+        // A first size only restricts a volume, and is never refused.
+        Optional<Explanation> refusal = quotaBytes > 0 && desired.getQuotaBytes() > quotaBytes
+                ? sizes.admit(resource, cluster)
+                : Optional.empty();
+        if (refusal.isPresent()) {
+            desired = desired.toBuilder().setQuotaBytes(quotaBytes).build();
+        }
         if (desired.equals(volume.getSpec()) || paused) {
-            return VolumeAssessment.existing(resource, cluster, group, volume, Optional.empty());
+            return VolumeAssessment.existing(resource, cluster, group, volume, Optional.empty())
+                    .orDegradedBy(refusal);
         }
         try {
             io.moorage.protocol.v1.Volume updated =
@@ -204,7 +216,8 @@ final class VolumeLifecycle {
             if (!describe(desired).equals(describe(volume.getSpec()))) {
                 events.normal(resource, "Updated", "changed its settings to " + describe(desired));
             }
-            return VolumeAssessment.existing(resource, cluster, group, updated, Optional.empty());
+            return VolumeAssessment.existing(resource, cluster, group, updated, Optional.empty())
+                    .orDegradedBy(refusal);
         } catch (MoorageException e) {
             catalogs.invalidate(cluster);
             String cause = e.code() == ErrorCode.ERROR_CODE_PRECONDITION_FAILED
@@ -396,7 +409,7 @@ final class VolumeLifecycle {
             io.moorage.protocol.v1.VolumeSpec current, Volume volume, StorageCluster cluster) {
         Long entries = volume.getSpec().maxEntries();
         io.moorage.protocol.v1.VolumeSpec.Builder spec = current.toBuilder()
-                .setQuotaBytes(bytes(volume.getSpec().size()))
+                .setQuotaBytes(PromisedSpace.bytes(volume.getSpec().size()))
                 .setQuotaEntries(entries == null ? 0 : entries)
                 .setConsistency(
                         switch (volume.getSpec().consistency()) {
@@ -430,17 +443,7 @@ final class VolumeLifecycle {
         return ChangeRetention.newBuilder()
                 .setOff(count != null && count == 0)
                 .setMaxCount(count == null ? 0 : count)
-                .setMaxValueBytes(bytes(changes.maxValueSize()))
+                .setMaxValueBytes(PromisedSpace.bytes(changes.maxValueSize()))
                 .build();
-    }
-
-    /** Bytes of a quantity, rounded up; 0 means unlimited. */
-    private static long bytes(Quantity size) {
-        return size == null
-                ? 0
-                : Quantity.getAmountInBytes(size)
-                        .min(MAX_BYTES)
-                        .setScale(0, RoundingMode.CEILING)
-                        .longValueExact();
     }
 }

@@ -12,6 +12,7 @@ import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
+import io.javaoperatorsdk.operator.processing.event.source.IndexerResourceCache;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
 import io.javaoperatorsdk.operator.processing.retry.GradualRetry;
 import io.moorage.crds.Moorage;
@@ -70,6 +71,8 @@ public final class VolumeReconciler implements Reconciler<Volume> {
     private final InstantSource clock;
     private final VolumeLifecycle lifecycle;
     private final SnapshotLifecycle snapshotLifecycle;
+    private volatile IndexerResourceCache<Volume> cache;
+    private final SizeAdmission sizes = new SizeAdmission(namespace -> cache.list(namespace));
     private final RetryDelays retryDelays = new RetryDelays();
     private final Map<String, Instant> statusWrittenByUid = new ConcurrentHashMap<>();
 
@@ -85,12 +88,13 @@ public final class VolumeReconciler implements Reconciler<Volume> {
         this.sites = sites;
         this.events = events;
         this.clock = clock;
-        this.lifecycle = new VolumeLifecycle(catalogs, restores, events);
+        this.lifecycle = new VolumeLifecycle(catalogs, restores, events, sizes);
         this.snapshotLifecycle = new SnapshotLifecycle(catalogs, events);
     }
 
     @Override
     public List<EventSource<?, Volume>> prepareEventSources(EventSourceContext<Volume> context) {
+        cache = context.getPrimaryCache();
         return List.of(
                 ReferenceWatch.create(
                         context,
@@ -133,6 +137,7 @@ public final class VolumeReconciler implements Reconciler<Volume> {
         Optional<StorageCluster> cluster = context.getSecondaryResource(StorageCluster.class);
         if (context.isPrimaryResourceDeleted()) {
             retryDelays.forget(volume);
+            sizes.forget(volume);
             statusWrittenByUid.remove(volume.getMetadata().getUid());
             restores.cancel(volume);
             sites.forget(volume);

@@ -58,6 +58,7 @@ final class VolumeStatusAssembler {
             status.volumeId(assessment.volume().get().getId())
                     .entries(usage.getEntries())
                     .logicalBytes(usage.getLogicalBytes())
+                    .sizeBytes(assessment.volume().get().getSpec().getQuotaBytes())
                     .usedBytes(usage.getStoredBytes())
                     .used(ByteSize.formatQuantity(usage.getStoredBytes()))
                     .endpoints(new Endpoints(restEndpoint(volume, cluster), ApiEndpoints.s3(cluster)));

@@ -10,9 +10,12 @@ import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.moorage.crds.GroupStatusBuilder;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.NodeStatusBuilder;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatusBuilder;
+import io.moorage.crds.StorageSpecBuilder;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.testing.TestKubernetes;
@@ -50,6 +53,41 @@ class ClusterConditionsTest {
                 .build();
         ClusterConditions.recordChanges(events, cluster, next);
         cluster.setStatus(next);
+    }
+
+    @Test
+    void warnsOfOneFillingDiskAndOfTooLargePromises() {
+        assertThat(spaceLow(21, 600)).isEqualTo("False EnoughSpace");
+        assertThat(spaceLow(20, 600)).isEqualTo("True DisksFilling");
+        assertThat(spaceLow(21, 601)).isEqualTo("True Overcommitted");
+        assertThat(kubernetes.events(cluster.getMetadata().getName()))
+                .containsExactlyInAnyOrder("DisksFilling", "Overcommitted");
+    }
+
+    /** Of three disks of 100 bytes one is empty, and one does not answer. */
+    private String spaceLow(long freeBytes, long promisedBytes) {
+        NodeStatusBuilder node =
+                NodeStatusBuilder.builder().name("n").state("Ready").capacityBytes(100L);
+        StatusConditions conditions = new StatusConditions(null, 1L, Instant.now());
+        ClusterConditions.setSpaceLow(
+                conditions,
+                StorageClusterSpecBuilder.builder()
+                        .storage(StorageSpecBuilder.builder()
+                                .overcommitPercent(200)
+                                .build())
+                        .build(),
+                List.of(
+                        node.freeBytes(freeBytes).build(),
+                        node.freeBytes(100L).build(),
+                        NodeStatusBuilder.builder().state("Unreachable").build()),
+                promisedBytes);
+        ClusterConditions.recordChanges(
+                events,
+                cluster,
+                StorageClusterStatusBuilder.builder()
+                        .conditions(conditions.list())
+                        .build());
+        return TestKubernetes.show(conditions.list(), Moorage.SPACE_LOW);
     }
 
     @Test

@@ -2,17 +2,37 @@ package io.moorage.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.crds.NodeStatusBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec.NodeAutoscaling;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatusBuilder;
+import io.moorage.crds.StorageSpecBuilder;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class NodeAutoscalerTest {
     private static final Instant NOW = Instant.parse("2026-01-01T12:00:00Z");
+
+    @Test
+    void keepsNodesThatPromisesNeed() {
+        StorageCluster cluster = SnapshotBuilder.cluster(StorageClusterSpecBuilder.builder()
+                .nodes(5)
+                .autoscaling(new NodeAutoscaling(3, 6, 70, "30m"))
+                .storage(StorageSpecBuilder.builder().overcommitPercent(200).build())
+                .build());
+        StorageClusterStatusBuilder status = StorageClusterStatusBuilder.builder()
+                .capacityBytes(500L)
+                .usedBytes(1L)
+                .nodes(List.of(NodeStatusBuilder.builder().capacityBytes(100L).build()));
+        assertThat(NodeAutoscaler.decide(cluster, status.promisedBytes(800L).build(), true, NOW))
+                .isPresent();
+        assertThat(NodeAutoscaler.decide(cluster, status.promisedBytes(801L).build(), true, NOW))
+                .isEmpty();
+    }
 
     @Test
     void addsNodeAboveTarget() {

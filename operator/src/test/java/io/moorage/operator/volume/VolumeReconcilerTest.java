@@ -11,6 +11,7 @@ import io.moorage.crds.BucketTypes.Versioning;
 import io.moorage.crds.CommonTypes.DeletionPolicy;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.NodeStatusBuilder;
 import io.moorage.crds.RetentionBuilder;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.SnapshotScheduleBuilder;
@@ -18,6 +19,8 @@ import io.moorage.crds.SnapshotStatusBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatus.GroupMember;
+import io.moorage.crds.StorageClusterStatusBuilder;
+import io.moorage.crds.StorageSpecBuilder;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.Compression;
 import io.moorage.crds.VolumeSpec.Consistency;
@@ -34,6 +37,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -128,6 +132,61 @@ class VolumeReconcilerTest {
         assertThat(message("v", Moorage.READY)).contains("c-node-0", "c-node-1", "spec.storage.size");
         nodes.free("c-node-0", "c-node-1");
         awaitCondition("v", Moorage.READY, "True Available");
+    }
+
+    @Test
+    void grantsSizesOnlyWithinTheOvercommitLimit() {
+        kubernetes.cluster("c", 3, group(group, 3));
+        overcommitDisksOf1Gi(200);
+        List<String> names = List.of("a", "b", "c", "d");
+        kubernetes.stopOperator();
+        names.forEach(name -> create(name, spec -> spec.size(new Quantity("1Gi"))));
+        runOperator();
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(names)
+                        .map(name -> TestKubernetes.show(get(name).getStatus().conditions(), Moorage.READY))
+                        .containsExactlyInAnyOrder(
+                                "True Available", "True Available", "False Overcommitted", "False Overcommitted"));
+
+        String grown = names.stream()
+                .filter(name -> nodes.named(group, name).isPresent())
+                .findFirst()
+                .orElseThrow();
+        edit(grown, spec -> spec.size(new Quantity("2Gi")).maxEntries(7L));
+        awaitCondition(grown, Moorage.DEGRADED, "True Overcommitted");
+        awaitCondition(grown, Moorage.READY, "True Available");
+        assertThat(nodes.named(group, grown).orElseThrow().getSpec())
+                .returns(1L << 30, VolumeSpec::getQuotaBytes)
+                .returns(7L, VolumeSpec::getQuotaEntries);
+
+        overcommitDisksOf1Gi(500);
+        names.forEach(name -> awaitCondition(name, Moorage.DEGRADED, "False AsAsked"));
+        await().atMost(PATIENCE).until(() -> get(grown).getStatus().sizeBytes() == 2L << 30);
+    }
+
+    private void overcommitDisksOf1Gi(int percent) {
+        var resource = kubernetes
+                .client()
+                .resources(StorageCluster.class)
+                .inNamespace(kubernetes.namespace())
+                .withName("c");
+        resource.editStatus(cluster -> {
+            cluster.setStatus(StorageClusterStatusBuilder.builder(cluster.getStatus())
+                    .nodes(List.of(NodeStatusBuilder.builder()
+                            .name("c-node-0")
+                            .capacityBytes(1L << 30)
+                            .build()))
+                    .build());
+            return cluster;
+        });
+        resource.edit(cluster -> {
+            cluster.setSpec(StorageClusterSpecBuilder.builder(cluster.getSpec())
+                    .storage(StorageSpecBuilder.builder()
+                            .overcommitPercent(percent)
+                            .build())
+                    .build());
+            return cluster;
+        });
     }
 
     @Test
@@ -377,7 +436,7 @@ class VolumeReconcilerTest {
         assertThat(made.getSpec().volumeRef().name()).isEqualTo("v");
         await().atMost(PATIENCE).until(() -> get("v").getStatus().lastSnapshotTime() != null);
         // As earlier versions created it.
-        kubernetes.client().resource(made).edit(one -> {
+        kubernetes.client().resource(made).unlock().edit(one -> {
             one.addOwnerReference(get("v"));
             return one;
         });
@@ -407,6 +466,7 @@ class VolumeReconcilerTest {
             kubernetes
                     .client()
                     .resource(kubernetes.get(Snapshot.class, "former-" + i))
+                    .unlock()
                     .editStatus(present -> {
                         present.setStatus(SnapshotStatusBuilder.builder()
                                 .readyToUse(true)
@@ -499,6 +559,7 @@ class VolumeReconcilerTest {
                 .resources(Volume.class)
                 .inNamespace(kubernetes.namespace())
                 .withName(name)
+                .unlock()
                 .edit(change);
     }
 

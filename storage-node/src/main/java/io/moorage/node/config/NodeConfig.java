@@ -34,11 +34,17 @@ public record NodeConfig(
 
     /**
      * @param directory all data of the node; locked by the process that uses it
-     * @param reserveBytes with less free space than this the node refuses new data; deletes and reads continue
+     * @param reserveBytes with less free space than this the node refuses new data; deletes and reads continue.
+     *     0: by the size of the disk
      * @param maxFormat newest store format that the node's groups are raised to. Lower than the default, it keeps a return to the
      *     previous release possible after an upgrade, and new features off
      */
-    public record Storage(Path directory, long reserveBytes, int maxFormat) {}
+    public record Storage(Path directory, long reserveBytes, int maxFormat) {
+        /** The reserve of a disk: by default 1 GiB, or an eighth of the disk if that is less. */
+        public long reserveBytesOf(long capacityBytes) {
+            return reserveBytes > 0 ? reserveBytes : Math.min(1024 * MIB, capacityBytes / 8);
+        }
+    }
 
     /**
      * @param host the name or address at which other nodes and clients reach this node
@@ -54,7 +60,7 @@ public record NodeConfig(
      * @param electionTimeout a leader that sends no message for this long is replaced
      * @param snapshotLogBytes a snapshot is taken after this many bytes of log
      * @param snapshotLogEntries a snapshot is taken after this many log entries
-     * @param preserveLogEntries log entries kept before the snapshot, for followers that were away
+     * @param preserveLogEntries log entries kept before the snapshot, while a member needs them
      * @param logSegmentBytes size of a log file
      * @param maxBatchCommands commands that share a log entry and its sync, at most
      * @param maxBatchBytes a batch takes no more commands beyond this size
@@ -111,10 +117,8 @@ public record NodeConfig(
     private static NodeConfig build(ConfigSource settings) {
         return new NodeConfig(
                 new Node(name(settings), settings.text("node.zone", "")),
-                new Storage(
-                        directory(settings),
-                        settings.size("storage.reserve-bytes", 1024 * MIB, MIB, Long.MAX_VALUE),
-                        (int) settings.number(
+                new Storage(directory(settings), settings.size("storage.reserve-bytes", 0, MIB, Long.MAX_VALUE), (int)
+                        settings.number(
                                 "storage.max-format",
                                 GroupStore.NEWEST_FORMAT,
                                 GroupStore.FIRST_FORMAT,

@@ -57,15 +57,19 @@ public final class DiskSpace {
                         "{} has {} bytes free, less than storage.reserve-bytes = {}: the node refuses new data",
                         directory.root(),
                         free.get(),
-                        limits.reserveBytes());
+                        reserveBytes());
             } else {
                 LOG.info("{} has {} bytes free: the node accepts new data again", directory.root(), free.get());
             }
         }
     }
 
+    private long reserveBytes() {
+        return limits.reserveBytesOf(capacity.get());
+    }
+
     private boolean isBelowReserve() {
-        return free.get() - promised.get() < limits.reserveBytes();
+        return free.get() - promised.get() < reserveBytes();
     }
 
     public boolean isFull() {
@@ -84,19 +88,19 @@ public final class DiskSpace {
 
     /** Whether new data may be stored, by the file system's present free space instead of that of a second ago. */
     public boolean hasRoomNow() throws IOException {
-        return directory.freeBytes() - promised.get() >= limits.reserveBytes();
+        return directory.freeBytes() - promised.get() >= reserveBytes();
     }
 
     public boolean isScarce() {
-        return free.get() < Math.max(capacity.get() / 10, 2 * limits.reserveBytes());
+        return free.get() < Math.max(capacity.get() / 10, 2 * reserveBytes());
     }
 
     public boolean isExhausted() {
-        return free.get() < limits.reserveBytes() / 8;
+        return free.get() < reserveBytes() / 8;
     }
 
     public boolean hasRoomForLogs() {
-        return free.get() >= Math.max(limits.reserveBytes() / 4, MIN_ROOM_BYTES);
+        return free.get() >= Math.max(reserveBytes() / 4, MIN_ROOM_BYTES);
     }
 
     public long freeBytes() {
@@ -110,14 +114,14 @@ public final class DiskSpace {
     /** Checks that new data may be stored. @throws CallException DISK_FULL if {@link #isFull} */
     public void requireRoom() {
         if (full || isBelowReserve()) {
-            throw diskFull(limits.reserveBytes());
+            throw diskFull(reserveBytes());
         }
     }
 
     /** Checks that an entry may be written that brings no data. @throws CallException DISK_FULL */
     public void requireRoomForEntry() {
-        if (free.get() < limits.reserveBytes() / 2) {
-            throw diskFull(limits.reserveBytes() / 2);
+        if (free.get() < reserveBytes() / 2) {
+            throw diskFull(reserveBytes() / 2);
         }
     }
 
@@ -125,7 +129,7 @@ public final class DiskSpace {
         return CallException.refused(
                 ErrorCode.ERROR_CODE_DISK_FULL,
                 "node " + directory.identity().name() + " has " + free.get() + " bytes free, and needs " + neededBytes
-                        + " (storage.reserve-bytes is " + limits.reserveBytes()
+                        + " (storage.reserve-bytes is " + reserveBytes()
                         + "): delete data, add storage nodes, or give the node a larger disk");
     }
 }

@@ -21,6 +21,15 @@ class NodeConfigTest {
     Path directory;
 
     @Test
+    void defaultReserveLeavesRoomOnSmallDisks() throws Exception {
+        NodeConfig.Storage storage = NodeConfig.load(
+                        null, Map.of("NODE_ID", "n", "STORAGE_ROOT", "/data", "MOORAGE_NETWORK_BIND", "127.0.0.1"))
+                .storage();
+        assertThat(storage.reserveBytesOf(1L << 30)).isEqualTo(128L << 20);
+        assertThat(storage.reserveBytesOf(1L << 40)).isEqualTo(1L << 30);
+    }
+
+    @Test
     void environmentOverridesFileAndAliasesAreAccepted() throws Exception {
         Path file = directory.resolve("node.yaml");
         Files.writeString(file, "node:\n  name: from-file\nstorage:\n  directory: /data\n  reserve-bytes: 2GiB\n");
@@ -38,7 +47,7 @@ class NodeConfigTest {
                         "HOME",
                         "/"));
         assertThat(config.node().name()).isEqualTo("from-alias");
-        assertThat(config.storage().reserveBytes()).isEqualTo(2L << 30);
+        assertThat(config.storage().reserveBytesOf(4L << 30)).isEqualTo(2L << 30);
         assertThat(config.raft().electionTimeout()).isEqualTo(Duration.ofSeconds(2));
     }
 

@@ -35,13 +35,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each call makes one step, chosen by what is in Kubernetes, so that another operator can continue at any point.
  */
-enum StatefulSetUpdate {
+public enum StatefulSetUpdate {
     /** Kubernetes accepts the change as it is. */
     IN_PLACE,
     /** The template of claims grows: the StatefulSet has to be deleted and created around its pods. */
     RECREATE;
 
-    static final String STORAGE = "storage";
+    public static final String STORAGE = "storage";
 
     private static final Logger LOG = LoggerFactory.getLogger(StatefulSetUpdate.class);
     private static final String RETAIN = "Retain";
@@ -124,15 +124,22 @@ enum StatefulSetUpdate {
                 desired.getSpec().getVolumeClaimTemplates().get(0);
         String prefix =
                 template.getMetadata().getName() + "-" + desired.getMetadata().getName() + "-";
-        Quantity size = size(template);
-        List<PersistentVolumeClaim> small = claims.stream()
+        List<PersistentVolumeClaim> own = claims.stream()
                 .filter(claim -> claim.getMetadata().getName().startsWith(prefix))
+                .toList();
+        return expandClaims(client, own, size(template), "spec.storage.size");
+    }
+
+    /** The same for any size. @param field of the spec that asks for the size, for messages */
+    public static boolean expandClaims(
+            KubernetesClient client, List<PersistentVolumeClaim> claims, Quantity size, String field) {
+        List<PersistentVolumeClaim> small = claims.stream()
                 .filter(claim -> claim.getMetadata().getDeletionTimestamp() == null)
                 .filter(claim -> claim.getStatus() != null
                         && "Bound".equals(claim.getStatus().getPhase()))
                 .filter(claim -> bytes(size(claim)).compareTo(bytes(size)) < 0)
                 .toList();
-        checkStorageClasses(client, small, size);
+        checkStorageClasses(client, small, size, field);
         for (PersistentVolumeClaim claim : small) {
             LOG.info(
                     "Expanding PersistentVolumeClaim {} from {} to {}",
@@ -149,7 +156,7 @@ enum StatefulSetUpdate {
         return !small.isEmpty();
     }
 
-    static Quantity size(PersistentVolumeClaim claim) {
+    public static Quantity size(PersistentVolumeClaim claim) {
         return claim.getSpec().getResources().getRequests().get(STORAGE);
     }
 
@@ -157,7 +164,8 @@ enum StatefulSetUpdate {
         return quantity.getNumericalAmount();
     }
 
-    private static void checkStorageClasses(KubernetesClient client, List<PersistentVolumeClaim> small, Quantity size) {
+    private static void checkStorageClasses(
+            KubernetesClient client, List<PersistentVolumeClaim> small, Quantity size, String field) {
         TreeSet<String> names = new TreeSet<>();
         small.forEach(claim -> {
             String name = claim.getSpec().getStorageClassName();
@@ -170,7 +178,7 @@ enum StatefulSetUpdate {
             if (found == null || !Boolean.TRUE.equals(found.getAllowVolumeExpansion())) {
                 throw new UnappliableException(
                         "VolumeExpansionNotSupported",
-                        "spec.storage.size: disks cannot grow to " + size + ", because "
+                        field + ": disks cannot grow to " + size + ", because "
                                 + (found == null
                                         ? "their StorageClass '" + name + "' does not exist"
                                         : "StorageClass '" + name + "' does not have allowVolumeExpansion: true")

@@ -1,0 +1,92 @@
+package io.moorage.crds;
+
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.moorage.crds.StorageClusterStatus.NodeStatus;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
+import java.util.function.LongFunction;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/**
+ * The arithmetic of thin provisioning, which the operator and the API servers share. A Volume is promised its size on each
+ * of its replicas. Sums are doubles, whose conversion saturates, because a size can be as large as a long.
+ */
+public final class PromisedSpace {
+    private static final BigDecimal MAX_BYTES = BigDecimal.valueOf(Long.MAX_VALUE);
+
+    private PromisedSpace() {}
+
+    /** Bytes of a quantity, rounded up; 0 for null. */
+    public static long bytes(Quantity size) {
+        return size == null
+                ? 0
+                : Quantity.getAmountInBytes(size)
+                        .min(MAX_BYTES)
+                        .setScale(0, RoundingMode.CEILING)
+                        .longValueExact();
+    }
+
+    /** The size that the operator granted. A Volume that is being created has its size from the moment that it has a group. */
+    public static long grantedBytes(Volume volume) {
+        VolumeStatus status = volume.getStatus();
+        if (status == null || status.group() == null) {
+            return 0;
+        }
+        return status.sizeBytes() != null
+                ? status.sizeBytes()
+                : bytes(volume.getSpec().size());
+    }
+
+    /** The sum of size times replicas. */
+    public static long totalBytes(Stream<Volume> volumes, ToLongFunction<Volume> sizeBytes) {
+        return (long) volumes.mapToDouble(volume -> (double) sizeBytes.applyAsLong(volume)
+                        * volume.getSpec().replicas())
+                .sum();
+    }
+
+    /**
+     * How much may be promised. Nodes that do not answer count with the average disk, so that a restart changes nothing.
+     *
+     * @return empty if there is no limit, or no node answers
+     */
+    public static OptionalLong limitBytes(StorageClusterSpec spec, List<NodeStatus> nodes) {
+        Integer percent = spec.storage().overcommitPercent();
+        OptionalDouble disk = nodes.stream()
+                .map(NodeStatus::capacityBytes)
+                .filter(Objects::nonNull)
+                .mapToLong(Long::longValue)
+                .average();
+        return percent == null || disk.isEmpty()
+                ? OptionalLong.empty()
+                : OptionalLong.of((long) (disk.getAsDouble() * spec.nodes() * percent / 100));
+    }
+
+    /**
+     * Returns why a volume cannot have a size; empty if it can, or if there is no {@link #limitBytes}.
+     *
+     * @param othersBytes {@link #totalBytes} of the cluster's other Volumes
+     * @param format writes a number of bytes for the message
+     */
+    public static Optional<String> refusal(
+            StorageCluster cluster, long othersBytes, long sizeBytes, int replicas, LongFunction<String> format) {
+        OptionalLong limit = limitBytes(
+                cluster.getSpec(),
+                cluster.getStatus() == null ? List.of() : cluster.getStatus().nodes());
+        long possible = limit.isEmpty() ? Long.MAX_VALUE : Math.max(0, limit.getAsLong() - othersBytes) / replicas;
+        if (sizeBytes <= possible) {
+            return Optional.empty();
+        }
+        return Optional.of("a size of " + format.apply(sizeBytes) + " is more than the " + format.apply(possible)
+                + " that StorageCluster " + cluster.getMetadata().getName()
+                + " can promise to each replica: its spec.storage.overcommitPercent of "
+                + cluster.getSpec().storage().overcommitPercent() + " allows " + format.apply(limit.getAsLong())
+                + " in all, and other volumes have " + format.apply(othersBytes)
+                + "; raise that field, spec.storage.size or spec.nodes, or delete volumes");
+    }
+}
