@@ -42,11 +42,13 @@
     <azure-blob.version>12.35.0</azure-blob.version>
     <!-- One that is built with the same minor version of azure-core. -->
     <azure-http.version>1.1.4</azure-http.version>
+    <lz4.version>1.13.0</lz4.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <bucket4j.version>8.19.0</bucket4j.version>
     <bytebuddy.version>1.18.3</bytebuddy.version>
     <caffeine.version>3.3.1</caffeine.version>
+    <conscrypt.version>2.10.0</conscrypt.version>
     <cel.version>0.14.0</cel.version>
     <fabric8.version>7.5.2</fabric8.version>
     <commonmark.version>0.33.0</commonmark.version>
@@ -235,6 +237,11 @@
         <version>${caffeine.version}</version>
       </dependency>
       <dependency>
+        <groupId>org.conscrypt</groupId>
+        <artifactId>conscrypt-openjdk-uber</artifactId>
+        <version>${conscrypt.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.cronutils</groupId>
         <artifactId>cron-utils</artifactId>
         <version>${cron-utils.version}</version>
@@ -358,6 +365,11 @@
         <groupId>com.azure</groupId>
         <artifactId>azure-core-http-jdk-httpclient</artifactId>
         <version>${azure-http.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

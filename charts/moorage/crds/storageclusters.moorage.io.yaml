@@ -5545,8 +5545,7 @@ spec:
                     minLength: 1
                     type: string
                   warnUsedPercent:
-                    default: 80
-                    description: "Use of any one disk, in percent, from which the condition SpaceLow is True. Defaults to 80. From 20 to 99."
+                    description: "Use of any one disk, in percent, from which the condition SpaceLow is True. If omitted, 80. From 20 to 99."
                     maximum: 99
                     minimum: 20
                     type: integer
@@ -5904,7 +5903,7 @@ spec:
                 description: metadata.generation of the spec that the operator processed last.
                 type: integer
               promisedBytes:
-                description: "Disk space that Volumes were promised: the sum of size times replicas, in bytes."
+                description: "Disk space that Volumes were promised: the sum of size times replicas, in bytes. Absent without spec.storage.overcommitPercent."
                 format: int64
                 type: integer
               readyNodes:
@@ -11549,8 +11548,7 @@ spec:
                     minLength: 1
                     type: string
                   warnUsedPercent:
-                    default: 80
-                    description: "Use of any one disk, in percent, from which the condition SpaceLow is True. Defaults to 80. From 20 to 99."
+                    description: "Use of any one disk, in percent, from which the condition SpaceLow is True. If omitted, 80. From 20 to 99."
                     maximum: 99
                     minimum: 20
                     type: integer
@@ -11908,7 +11906,7 @@ spec:
                 description: metadata.generation of the spec that the operator processed last.
                 type: integer
               promisedBytes:
-                description: "Disk space that Volumes were promised: the sum of size times replicas, in bytes."
+                description: "Disk space that Volumes were promised: the sum of size times replicas, in bytes. Absent without spec.storage.overcommitPercent."
                 format: int64
                 type: integer
               readyNodes:

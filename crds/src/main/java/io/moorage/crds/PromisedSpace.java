@@ -32,7 +32,7 @@ public final class PromisedSpace {
                         .longValueExact();
     }
 
-    /** The size that the operator granted. A Volume that is being created has its size from the moment that it has a group. */
+    /** The size that the operator granted. Unless its status says otherwise, a Volume that has a group has its spec.size. */
     public static long grantedBytes(Volume volume) {
         VolumeStatus status = volume.getStatus();
         if (status == null || status.group() == null) {

@@ -219,8 +219,8 @@ public record StorageClusterSpec(
                     message = "must be a quantity of at least 1Gi, such as 1Ti")
             Quantity maxSize,
 
-            @JsonPropertyDescription("Use of any one disk, in percent, from which the condition SpaceLow is True.")
-            @Default("80")
+            @JsonPropertyDescription(
+                    "Use of any one disk, in percent, from which the condition SpaceLow is True. If omitted, 80.")
             @Min(20)
             @Max(99)
             Integer warnUsedPercent,
@@ -252,10 +252,14 @@ public record StorageClusterSpec(
             DeletionPolicy whenMachineDrained) {
         public StorageSpec {
             size = size == null ? new Quantity("10Gi") : size;
-            warnUsedPercent = warnUsedPercent == null ? 80 : warnUsedPercent;
             whenDeleted = whenDeleted == null ? DeletionPolicy.RETAIN : whenDeleted;
             whenScaled = whenScaled == null ? DeletionPolicy.RETAIN : whenScaled;
             whenMachineDrained = whenMachineDrained == null ? DeletionPolicy.RETAIN : whenMachineDrained;
+        }
+
+        /** The schema has no default, because the previous release cannot read a resource with this field. */
+        public int warnUsedPercentOrDefault() {
+            return warnUsedPercent == null ? 80 : warnUsedPercent;
         }
     }
 

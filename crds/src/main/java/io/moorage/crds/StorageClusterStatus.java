@@ -44,7 +44,8 @@ public record StorageClusterStatus(
         @JsonPropertyDescription("usedBytes in percent of capacityBytes.")
         Integer usedPercent,
 
-        @JsonPropertyDescription("Disk space that Volumes were promised: the sum of size times replicas, in bytes.")
+        @JsonPropertyDescription(
+                "Disk space that Volumes were promised: the sum of size times replicas, in bytes. Absent without spec.storage.overcommitPercent.")
         Long promisedBytes,
 
         @JsonPropertyDescription("State of the API servers.")

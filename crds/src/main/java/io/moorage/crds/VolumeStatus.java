@@ -39,7 +39,7 @@ public record VolumeStatus(
         Long logicalBytes,
 
         @JsonPropertyDescription(
-                "The size that is in effect, in bytes; 0 if there is none. Less than spec.size while the StorageCluster cannot promise that much.")
+                "The size that is in effect, in bytes; 0 if there is none. Less than spec.size while the StorageCluster cannot promise that much. Absent if the StorageCluster has no overcommitPercent.")
         Long sizeBytes,
 
         @JsonPropertyDescription("Bytes that the volume takes on each replica, including snapshots.")
@@ -47,6 +47,10 @@ public record VolumeStatus(
 
         @JsonPropertyDescription("usedBytes in a readable form, such as 1.5Gi.")
         String used,
+
+        @JsonPropertyDescription(
+                "Number of extents that have yet to be rewritten after a change of compression, deduplication or key. Absent if there are none.")
+        Long outdatedExtents,
 
         @JsonPropertyDescription("URLs of the volume.") Endpoints endpoints,
 

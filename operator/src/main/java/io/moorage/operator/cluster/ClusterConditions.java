@@ -164,7 +164,7 @@ final class ClusterConditions {
 
     static void setSpaceLow(
             StatusConditions conditions, StorageClusterSpec spec, List<NodeStatus> nodes, long promisedBytes) {
-        int warnPercent = spec.storage().warnUsedPercent();
+        int warnPercent = spec.storage().warnUsedPercentOrDefault();
         List<String> filling = nodes.stream()
                 .filter(node -> usedPercent(node) >= warnPercent || node.state().equals("Full"))
                 .map(node -> node.name() + " (" + usedPercent(node) + "%)")

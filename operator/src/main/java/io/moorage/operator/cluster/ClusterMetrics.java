@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 final class ClusterMetrics {
     private final Map<ResourceID, StorageClusterStatus> statuses = new HashMap<>();
     private final Map<ResourceID, Instant> rounds = new HashMap<>();
+    private final Map<ResourceID, Long> promises = new HashMap<>();
     private final MultiGauge lastRound;
     private final MultiGauge condition;
     private final MultiGauge promised;
@@ -50,10 +51,11 @@ final class ClusterMetrics {
     }
 
     /** To be called at the end of each round. */
-    synchronized void update(StorageCluster cluster, StorageClusterStatus status, Instant now) {
+    synchronized void update(StorageCluster cluster, StorageClusterStatus status, long promisedBytes, Instant now) {
         ResourceID id = ResourceID.fromResource(cluster);
         rounds.put(id, now);
-        if (!status.equals(statuses.put(id, status))) {
+        boolean hasOtherPromises = !Long.valueOf(promisedBytes).equals(promises.put(id, promisedBytes));
+        if (!status.equals(statuses.put(id, status)) || hasOtherPromises) {
             register();
         }
     }
@@ -61,6 +63,7 @@ final class ClusterMetrics {
     synchronized void forget(StorageCluster cluster) {
         ResourceID id = ResourceID.fromResource(cluster);
         rounds.remove(id);
+        promises.remove(id);
         statuses.remove(id);
         register();
     }
@@ -73,7 +76,7 @@ final class ClusterMetrics {
                                 tags(id).and("condition", each.getType(), "reason", each.getReason()),
                                 each.getStatus().equals("True") ? 1 : 0))),
                 true);
-        promised.register(rows((id, status) -> Stream.of(Row.of(tags(id), status.promisedBytes()))), true);
+        promised.register(rows((id, status) -> Stream.of(Row.of(tags(id), promises.get(id)))), true);
         leader.register(
                 rows((id, status) ->
                         status.groups().stream().map(group -> Row.of(tags(id, group), group.leader() == null ? 0 : 1))),

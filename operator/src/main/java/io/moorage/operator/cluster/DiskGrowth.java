@@ -73,7 +73,8 @@ final class DiskGrowth {
         }
         for (NodeReport node : nodes) {
             // Claims cannot shrink, so space that is about to be freed counts as free.
-            if (node.isFull() || 100 - node.expectedFreePercent() > storage.warnUsedPercent() - HEAD_START_PERCENT) {
+            if (node.isFull()
+                    || 100 - node.expectedFreePercent() > storage.warnUsedPercentOrDefault() - HEAD_START_PERCENT) {
                 long gibibytes =
                         (long) Math.ceil(FACTOR * node.info().orElseThrow().getCapacityBytes() / GIB);
                 size = larger(size, new Quantity(gibibytes + "Gi"));

@@ -219,7 +219,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         if (!paused) {
             status = autoscale(round, status, context.getClient());
         }
-        metrics.update(cluster, status, now);
+        metrics.update(cluster, status, round.promisedBytes, now);
         Duration next = round.busy || replicas == 0 ? BUSY_INTERVAL : IDLE_INTERVAL;
         if (status.equals(cluster.getStatus())) {
             return UpdateControl.<StorageCluster>noUpdate().rescheduleAfter(next);

@@ -55,10 +55,15 @@ final class VolumeStatusAssembler {
         }
         if (assessment.volume().isPresent()) {
             VolumeUsage usage = assessment.volume().get().getUsage();
+            long outdated = assessment.volume().get().getOutdatedExtents();
+            status.outdatedExtents(outdated == 0 ? null : outdated);
             status.volumeId(assessment.volume().get().getId())
                     .entries(usage.getEntries())
                     .logicalBytes(usage.getLogicalBytes())
-                    .sizeBytes(assessment.volume().get().getSpec().getQuotaBytes())
+                    .sizeBytes(
+                            cluster.getSpec().storage().overcommitPercent() == null
+                                    ? null
+                                    : assessment.volume().get().getSpec().getQuotaBytes())
                     .usedBytes(usage.getStoredBytes())
                     .used(ByteSize.formatQuantity(usage.getStoredBytes()))
                     .endpoints(new Endpoints(restEndpoint(volume, cluster), ApiEndpoints.s3(cluster)));
@@ -121,6 +126,7 @@ final class VolumeStatusAssembler {
         if (isSignificantChange(previous, now)
                 || !Objects.equals(previous.entries(), now.entries())
                 || !Objects.equals(previous.logicalBytes(), now.logicalBytes())
+                || !Objects.equals(previous.outdatedExtents(), now.outdatedExtents())
                 || !Objects.equals(previous.usedBytes(), now.usedBytes())) {
             return true;
         }
@@ -145,6 +151,7 @@ final class VolumeStatusAssembler {
                 .logicalBytes(null)
                 .usedBytes(null)
                 .used(null)
+                .outdatedExtents(null)
                 .replicas(status.replicas().stream()
                         .map(replica -> GroupMemberBuilder.builder(replica)
                                 .lag(null)

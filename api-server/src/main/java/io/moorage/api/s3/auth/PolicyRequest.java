@@ -36,6 +36,7 @@ public record PolicyRequest(Principal principal, String action, S3Target target,
             "s3:x-amz-copy-source",
             "s3:x-amz-metadata-directive",
             "s3:x-amz-server-side-encryption",
+            "s3:x-amz-server-side-encryption-aws-kms-key-id",
             "s3:x-amz-storage-class",
             "s3:x-amz-content-sha256",
             "s3:object-lock-mode",
@@ -77,7 +78,9 @@ public record PolicyRequest(Principal principal, String action, S3Target target,
             String lower = name.toLowerCase(Locale.ROOT);
             String key = "s3:" + (lower.startsWith("x-amz-object-lock-") ? lower.substring("x-amz-".length()) : lower);
             if (lower.startsWith("x-amz-") && KEYS.contains(key)) {
-                context.put(key, head.headers().first(name).orElse(""));
+                String value = head.headers().first(name).orElse("");
+                // Many ARNs and aliases name the same key, so policies see only its name.
+                context.put(key, key.endsWith("kms-key-id") ? value.substring(value.lastIndexOf('/') + 1) : value);
             }
         }
         return context;
