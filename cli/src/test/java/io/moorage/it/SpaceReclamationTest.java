@@ -13,6 +13,7 @@ import io.moorage.client.VolumeStore;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.client.kv.KvOperations;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.PinKind;
@@ -24,10 +25,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Disk space of replaced files. */
+/** Disk space of replaced files, and of the Raft log. */
 class SpaceReclamationTest {
     private static final int BYTES = 20_000_000;
     private static final int ENTRIES = 20_000;
@@ -53,6 +55,43 @@ class SpaceReclamationTest {
             cluster.awaitReady("v");
             assertThat(get(volume, "f", CallOptions.DEFAULT)).isEqualTo(content(1));
         }
+    }
+
+    /** Writes fewer entries than raft.preserve-log-entries; a segment holds about 140. */
+    @Test
+    void logIsDeletedUnlessAMemberNeedsIt() throws Exception {
+        Map<String, String> settings =
+                Map.of("MOORAGE_RAFT_LOG_SEGMENT_BYTES", "8MiB", "MOORAGE_RAFT_SNAPSHOT_LOG_BYTES", "2MiB");
+        try (InProcessCluster cluster = new InProcessCluster(directory, 3, settings)) {
+            VolumeStore volume = cluster.volume("v");
+            GroupId group = volume.volume().group();
+            int leader = cluster.leader(group);
+            Path node = cluster.directory(leader);
+            CallOptions patient = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(60));
+            byte[] bytes = content(60_000);
+            for (int i = 0; firstLogIndex(node, group) == 0; i++) {
+                assertThat(i).as("puts before the first segment is deleted").isLessThan(2000);
+                put(volume, "f", bytes, patient);
+            }
+            cluster.stop((leader + 1) % 3);
+            long lastIndex = await().atMost(Duration.ofSeconds(60))
+                    .until(() -> cluster.replica(leader, group), Optional::isPresent)
+                    .orElseThrow()
+                    .getLastLogIndex();
+            for (int i = 0; i < 300; i++) {
+                put(volume, "f", bytes, patient);
+            }
+            assertThat(firstLogIndex(node, group)).isLessThanOrEqualTo(lastIndex);
+        }
+    }
+
+    /** Segments are named log_FIRST-LAST and log_inprogress_FIRST. Returns 0 if the only one is being renamed. */
+    private static long firstLogIndex(Path node, GroupId group) throws IOException {
+        return DiskDamage.find(node, name -> name.startsWith("log_")).stream()
+                .filter(file -> file.toString().contains(group.toString()))
+                .mapToLong(file -> Long.parseLong(file.getFileName().toString().split("\\D+")[1]))
+                .min()
+                .orElse(0);
     }
 
     /** The history of a snapshot has as many records as entries were replaced, and a sweep looks at a thousand. */

@@ -1,6 +1,7 @@
 package io.moorage.testkit;
 
 import java.nio.file.NoSuchFileException;
+import java.util.Arrays;
 import java.util.NoSuchElementException;
 import org.awaitility.Awaitility;
 import org.junit.platform.launcher.LauncherSession;
@@ -16,7 +17,18 @@ import org.junit.platform.launcher.LauncherSessionListener;
 public final class AwaitDefaults implements LauncherSessionListener {
     @Override
     public void launcherSessionOpened(LauncherSession session) {
-        Awaitility.ignoreExceptionsByDefaultMatching(AwaitDefaults::meansAbsent);
+        Awaitility.ignoreExceptionsByDefaultMatching((Throwable e) -> meansAbsent(e) && isFromTestCode(e));
+    }
+
+    /** Awaitility also asks about uncaught exceptions of all other threads. A bug of the product must still fail the test. */
+    private static boolean isFromTestCode(Throwable e) {
+        return Arrays.stream(e.getStackTrace())
+                .map(StackTraceElement::getClassName)
+                .filter(name -> name.startsWith("io.moorage."))
+                .limit(1)
+                .anyMatch(name -> name.startsWith("io.moorage.testkit.")
+                        || String.valueOf(AwaitDefaults.class.getResource("/" + name.replace('.', '/') + ".class"))
+                                .contains("/test-classes/"));
     }
 
     private static boolean meansAbsent(Throwable e) {

@@ -3,6 +3,7 @@ package io.moorage.testkit;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.moorage.protocol.ByteSize;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -19,8 +20,15 @@ class AwaitDefaultsTest {
 
     @Test
     void failsIfItIsNeverWritten() {
-        assertThatThrownBy(() -> await().atMost(Duration.ofMillis(300)).untilAsserted(Optional.empty()::orElseThrow))
+        assertThatThrownBy(() -> await().atMost(Duration.ofMillis(300))
+                        .untilAsserted(() -> Optional.empty().orElseThrow()))
                 .isInstanceOf(ConditionTimeoutException.class);
+    }
+
+    @Test
+    void bugOfTheProductEndsTheWait() {
+        assertThatThrownBy(() -> await().until(() -> ByteSize.parse(null) > 0))
+                .isInstanceOf(NullPointerException.class);
     }
 
     @Test

@@ -29,6 +29,7 @@ final class ClusterConditions {
     private static final Set<String> RECORDED_REASONS =
             Set.of("GroupsBlocked", "InvalidSchedule", "ScaleDownRefused", "NameTaken", "RejectedByKubernetes");
 
+    static final String DISKS_FILLING = "DisksFilling";
     static final String UPDATE_STUCK = "UpdateStuck";
     private static final String UPDATE_WAITS = "UpdateWaits";
 
@@ -174,7 +175,7 @@ final class ClusterConditions {
             conditions.set(
                     Moorage.SPACE_LOW,
                     true,
-                    "DisksFilling",
+                    DISKS_FILLING,
                     "disks fill up: " + String.join(", ", filling) + "; spec.storage.warnUsedPercent is " + warnPercent
                             + "; raise spec.storage." + (spec.storage().maxSize() == null ? "size" : "maxSize")
                             + " or spec.nodes, or delete data");

@@ -12,6 +12,8 @@ import io.moorage.operator.cluster.resources.StatefulSetUpdate;
 import io.moorage.operator.cluster.resources.UnappliableException;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Names;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -26,6 +28,7 @@ final class DiskGrowth {
     /** Disks grow this many percentage points below spec.storage.warnUsedPercent. */
     private static final int HEAD_START_PERCENT = 10;
 
+    private static final Duration EXPANSION_TIMEOUT = Duration.ofMinutes(15);
     private static final double FACTOR = 1.5;
     private static final double GIB = 1 << 30;
 
@@ -42,7 +45,8 @@ final class DiskGrowth {
             List<NodeReport> nodes,
             List<PersistentVolumeClaim> allClaims,
             KubernetesClient kubernetes,
-            EventRecorder events) {
+            EventRecorder events,
+            Instant now) {
         StorageSpec storage = cluster.getSpec().storage();
         if (PromisedSpace.bytes(storage.maxSize()) <= PromisedSpace.bytes(storage.size())) {
             return false;
@@ -62,7 +66,30 @@ final class DiskGrowth {
             events.warning(cluster, "DisksCannotGrow", e.getMessage());
             return false;
         }
-        return claims.stream().anyMatch(DiskGrowth::isGrowing);
+        List<PersistentVolumeClaim> growing =
+                claims.stream().filter(DiskGrowth::isGrowing).toList();
+        for (PersistentVolumeClaim claim : growing) {
+            if (isStuck(claim, now)) {
+                String name = claim.getMetadata().getName();
+                events.warning(
+                        cluster,
+                        "DisksCannotGrow",
+                        "PersistentVolumeClaim " + name + " has not grown to " + StatefulSetUpdate.size(claim)
+                                + "; see `kubectl describe pvc " + name + "`");
+                return false;
+            }
+        }
+        return !growing.isEmpty();
+    }
+
+    /** By the conditions Resizing, FileSystemResizePending, ControllerResizeError and NodeResizeError. */
+    private static boolean isStuck(PersistentVolumeClaim claim, Instant now) {
+        return claim.getStatus().getConditions().stream()
+                .filter(condition -> condition.getType().contains("Resiz") && condition.getLastTransitionTime() != null)
+                .anyMatch(condition -> condition.getType().endsWith("Error")
+                        || Instant.parse(condition.getLastTransitionTime())
+                                .plus(EXPANSION_TIMEOUT)
+                                .isBefore(now));
     }
 
     private static Quantity desiredSize(

@@ -23,7 +23,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.NodeReport;
-import io.moorage.crds.Moorage;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus;
@@ -50,7 +49,6 @@ import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
-import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.volume.DeletedVolumes;
 import io.moorage.protocol.BuildVersion;
 import java.time.Duration;
@@ -441,8 +439,10 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     private StorageClusterStatus autoscale(
             ClusterRound round, StorageClusterStatus status, KubernetesClient kubernetes) {
         // Larger disks come first, because no data has to move; but they may take too long.
-        boolean awaitsDisks = DiskGrowth.step(round.cluster, round.snapshot.nodes(), round.claims, kubernetes, events)
-                && !StatusConditions.isTrue(status.conditions(), Moorage.SPACE_LOW);
+        boolean awaitsDisks =
+                DiskGrowth.step(round.cluster, round.snapshot.nodes(), round.claims, kubernetes, events, round.now)
+                        && status.conditions().stream()
+                                .noneMatch(condition -> condition.getReason().equals(ClusterConditions.DISKS_FILLING));
         boolean settled = !awaitsDisks && !round.busy && round.groupProblems.isEmpty() && round.problems.isEmpty();
         Optional<NodeAutoscaler> change = NodeAutoscaler.decide(round.cluster, status, settled, round.now);
         if (change.isEmpty()) {

@@ -3,6 +3,7 @@ package io.moorage.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaimConditionBuilder;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.client.cluster.NodeReport;
@@ -14,6 +15,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Names;
 import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.protocol.v1.NodeInfo;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
@@ -47,6 +49,24 @@ class DiskGrowthTest {
     }
 
     @Test
+    void stopsWaitingForAnExpansionThatDoesNotEnd() {
+        createClaims(true, "10Gi");
+        step(10, 8);
+        List<PersistentVolumeClaim> claims = claims();
+        claims.get(0)
+                .getStatus()
+                .setConditions(List.of(new PersistentVolumeClaimConditionBuilder()
+                        .withType("Resizing")
+                        .withLastTransitionTime(Instant.EPOCH.toString())
+                        .build()));
+        assertThat(DiskGrowth.step(cluster, List.of(), claims, client, events, Instant.ofEpochSecond(800)))
+                .isTrue();
+        assertThat(DiskGrowth.step(cluster, List.of(), claims, client, events, Instant.ofEpochSecond(1000)))
+                .isFalse();
+        assertThat(kubernetes.events(cluster.getMetadata().getName())).contains("DisksCannotGrow");
+    }
+
+    @Test
     void newDiskGetsTheSizeOfTheOthers() {
         createClaims(true, "15Gi", "10Gi");
         step(15, 1);
@@ -69,7 +89,7 @@ class DiskGrowthTest {
         List<NodeReport> nodes = List.of(
                 new NodeReport("a", Optional.of(info), List.of(), ""),
                 new NodeReport("b", Optional.empty(), List.of(), "down"));
-        return DiskGrowth.step(cluster, nodes, claims(), client, events);
+        return DiskGrowth.step(cluster, nodes, claims(), client, events, Instant.now());
     }
 
     private void createClaims(boolean canExpand, String... sizes) {

@@ -47,6 +47,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -219,7 +220,7 @@ public final class RaftHost implements AutoCloseable {
         return client.confirmLease(group);
     }
 
-    /** Takes a snapshot, after which Ratis may purge the log. Returns its log index. */
+    /** Takes a snapshot, which may purge the log. Returns its log index. */
     public long takeSnapshot(UUID group) {
         RaftClientReply reply = client.takeSnapshot(group)
                 .exceptionally(failure -> {
@@ -227,7 +228,8 @@ public final class RaftHost implements AutoCloseable {
                 })
                 .join();
         RatisClient.check(group, reply);
-        return reply.getLogIndex();
+        SnapshotInfo snapshot = groups.division(group).getStateMachine().getLatestSnapshot();
+        return snapshot == null ? 0 : snapshot.getIndex();
     }
 
     /** Transfers leadership of all groups that this node leads, so that they need no election when it stops. */

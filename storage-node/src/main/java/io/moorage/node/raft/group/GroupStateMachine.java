@@ -227,6 +227,7 @@ final class GroupStateMachine extends BaseStateMachine {
     @Override
     public long takeSnapshot() throws IOException {
         snapshot = durablePosition();
+        LOG.debug("{}: took a snapshot at log index {}", getGroupId(), snapshot.getIndex());
         try {
             groups.logRetention().purge(division(), snapshot.getIndex(), previousSnapshotIndex);
         } catch (IOException e) {

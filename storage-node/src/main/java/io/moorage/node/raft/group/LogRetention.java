@@ -7,7 +7,9 @@ import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
  * Decides how much of the log a snapshot deletes. Ratis would keep a fixed number of entries, which after a bulk load is a second copy
- * of up to 4 GiB of small files. This class keeps them only while a member needs them.
+ * of up to 4 GiB of small files. Here a snapshot keeps them only if a member needs them.
+ *
+ * <p>Only the leader knows of a member that is joining. After a change of leader under load, that member may have to copy the state again.
  *
  * @param preserveEntries kept for members that are behind, at most: one that is away must not fill the others' disks
  */
