@@ -40,9 +40,10 @@ public final class Supervisor implements AutoCloseable {
 
     /**
      * The API server is in this process, so a late answer only means that the machine is busy. The client's default of 10 s is too
-     * short then, and the operator does not start if the first request of one informer times out.
+     * short: if the process stalls beyond it, Fabric8 may fail an informer with a TimeoutException that it does not retry, and the
+     * operator does not start. Half of the time that informers have to start, so that one retry fits.
      */
-    private static final int KUBERNETES_TIMEOUT_MS = 120_000;
+    private static final int KUBERNETES_TIMEOUT_MS = 60_000;
 
     private final LocalKubernetes kubernetes;
     private final KubernetesClient client;
