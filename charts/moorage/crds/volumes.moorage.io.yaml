@@ -907,6 +907,10 @@ spec:
                     description: "Primary, Demoting, Standby, Resyncing, Promoting or Fenced. Only a Primary accepts writes."
                     type: string
                 type: object
+              sizeBytes:
+                description: "The size that is in effect, in bytes; 0 if there is none. Less than spec.size while the StorageCluster cannot promise that much. Absent if the StorageCluster has no overcommitPercent."
+                format: int64
+                type: integer
               used:
                 description: "usedBytes in a readable form, such as 1.5Gi."
                 type: string
@@ -1826,6 +1830,10 @@ spec:
                     description: "Primary, Demoting, Standby, Resyncing, Promoting or Fenced. Only a Primary accepts writes."
                     type: string
                 type: object
+              sizeBytes:
+                description: "The size that is in effect, in bytes; 0 if there is none. Less than spec.size while the StorageCluster cannot promise that much. Absent if the StorageCluster has no overcommitPercent."
+                format: int64
+                type: integer
               used:
                 description: "usedBytes in a readable form, such as 1.5Gi."
                 type: string

@@ -90,6 +90,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link ExtentTasks} keeps the extents that groups store for each other in order, and moves some to emptier disks.
  *   <li>{@link DiskReplacement} gives up a disk whose machine was lost or drained.
  *   <li>{@link DeletedVolumes} deletes data whose Volume or Snapshot was deleted.
+ *   <li>{@link DiskGrowth} enlarges disks that fill up.
  *   <li>{@link NodeAutoscaler} changes spec.nodes, and only while nothing else changes.
  * </ol>
  *
@@ -216,7 +217,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         if (!paused) {
             status = autoscale(round, status, context.getClient());
         }
-        metrics.update(cluster, status, now);
+        metrics.update(cluster, status, round.promisedBytes, now);
         Duration next = round.busy || replicas == 0 ? BUSY_INTERVAL : IDLE_INTERVAL;
         if (status.equals(cluster.getStatus())) {
             return UpdateControl.<StorageCluster>noUpdate().rescheduleAfter(next);
@@ -437,7 +438,12 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
 
     private StorageClusterStatus autoscale(
             ClusterRound round, StorageClusterStatus status, KubernetesClient kubernetes) {
-        boolean settled = !round.busy && round.groupProblems.isEmpty() && round.problems.isEmpty();
+        // Larger disks come first, because no data has to move; but they may take too long.
+        boolean awaitsDisks =
+                DiskGrowth.step(round.cluster, round.snapshot.nodes(), round.claims, kubernetes, events, round.now)
+                        && status.conditions().stream()
+                                .noneMatch(condition -> condition.getReason().equals(ClusterConditions.DISKS_FILLING));
+        boolean settled = !awaitsDisks && !round.busy && round.groupProblems.isEmpty() && round.problems.isEmpty();
         Optional<NodeAutoscaler> change = NodeAutoscaler.decide(round.cluster, status, settled, round.now);
         if (change.isEmpty()) {
             return status;

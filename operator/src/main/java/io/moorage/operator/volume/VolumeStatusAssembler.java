@@ -60,6 +60,10 @@ final class VolumeStatusAssembler {
             status.volumeId(assessment.volume().get().getId())
                     .entries(usage.getEntries())
                     .logicalBytes(usage.getLogicalBytes())
+                    .sizeBytes(
+                            cluster.getSpec().storage().overcommitPercent() == null
+                                    ? null
+                                    : assessment.volume().get().getSpec().getQuotaBytes())
                     .usedBytes(usage.getStoredBytes())
                     .used(ByteSize.formatQuantity(usage.getStoredBytes()))
                     .endpoints(new Endpoints(restEndpoint(volume, cluster), ApiEndpoints.s3(cluster)));
