@@ -33,6 +33,7 @@ nav:
       - how-to/go-back-in-time.md
       - how-to/back-up-and-restore.md
       - how-to/replicate-to-a-second-site.md
+      - how-to/move-cold-data-to-an-object-store.md
       - how-to/sign-in.md
       - how-to/handle-failures.md
       - how-to/answer-alerts.md

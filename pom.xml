@@ -42,6 +42,9 @@
     <azure-blob.version>12.35.0</azure-blob.version>
     <!-- One that is built with the same minor version of azure-core. -->
     <azure-http.version>1.1.4</azure-http.version>
+    <google-api-client.version>2.9.2</google-api-client.version>
+    <google-auth.version>1.57.0</google-auth.version>
+    <google-storage.version>v1-rev20260524-2.0.0</google-storage.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <bucket4j.version>8.19.0</bucket4j.version>
@@ -358,6 +361,21 @@
         <groupId>com.azure</groupId>
         <artifactId>azure-core-http-jdk-httpclient</artifactId>
         <version>${azure-http.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.apis</groupId>
+        <artifactId>google-api-services-storage</artifactId>
+        <version>${google-storage.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.auth</groupId>
+        <artifactId>google-auth-library-oauth2-http</artifactId>
+        <version>${google-auth.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.api-client</groupId>
+        <artifactId>google-api-client</artifactId>
+        <version>${google-api-client.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

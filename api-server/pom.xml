@@ -16,6 +16,10 @@
     </dependency>
     <dependency>
       <groupId>io.moorage</groupId>
+      <artifactId>moorage-backup</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.moorage</groupId>
       <artifactId>moorage-crds</artifactId>
     </dependency>
     <dependency>

@@ -258,6 +258,17 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="MoorageClusterNotReconciled", alertstate="firing", severity="warning", namespace="storage", moorage_io_cluster="main"}', value: 1}
           - {labels: 'ALERTS{alertname="MoorageReconcilesFail", alertstate="firing", severity="warning", namespace="moorage-system", kind="Volume"}', value: 1}
+  - name: a cold store that fails, and one that fails briefly
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x30'}
+      - {series: 'moorage_cold_store_healthy{namespace="storage", cluster="main", store="away"}', values: '0x30'}
+      - {series: 'moorage_cold_store_healthy{namespace="storage", cluster="main", store="brief"}', values: '1x10 0x20'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageColdStoreFailing", alertstate="firing", severity="critical", namespace="storage", cluster="main", store="away"}', value: 1}
   - name: late backups, and a damaged repository
     interval: 1m
     input_series:

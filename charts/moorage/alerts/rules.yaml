@@ -185,6 +185,15 @@ groups:
           runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragebackupdegraded
           summary: ScheduledBackup {{ $labels.namespace }}/{{ $labels.schedule }} has failed, or its repository is damaged.
           description: Its condition Degraded says what is wrong.
+      - alert: MoorageColdStoreFailing
+        expr: min by (namespace, cluster, store) (moorage_cold_store_healthy) == 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragecoldstorefailing
+          summary: Cold store {{ $labels.store }} of {{ $labels.namespace }}/{{ $labels.cluster }} fails.
+          description: Cold data may be unreadable. status.coldStores of the StorageCluster says what is wrong.
       - alert: MoorageReplicationBehind
         # An idle volume gets a checkpoint every minute, so this also fires at a standby whose primary is gone.
         expr: time() - max by (namespace, volume) (moorage_replication_checkpoint_seconds) > 600

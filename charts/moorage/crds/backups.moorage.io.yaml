@@ -78,7 +78,7 @@ spec:
                 description: Where to copy it. Cannot be changed.
                 properties:
                   credentialsSecretRef:
-                    description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory."
+                    description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// serviceAccountKey, or those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory, or for gs:// with workload identity."
                     properties:
                       name:
                         description: Name of the resource. It is in the same namespace.
@@ -314,7 +314,7 @@ spec:
                 description: Where to copy it. Cannot be changed.
                 properties:
                   credentialsSecretRef:
-                    description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory."
+                    description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// serviceAccountKey, or those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory, or for gs:// with workload identity."
                     properties:
                       name:
                         description: Name of the resource. It is in the same namespace.

@@ -2736,6 +2736,54 @@ spec:
                 - fieldPath: .minNodes
                   message: must not be above maxNodes
                   rule: self.minNodes <= self.maxNodes
+              coldStores:
+                description: Object stores to which Volumes of this cluster may move cold data. Removing one recalls its data. At most 16 items. Each cold store needs its own name.
+                items:
+                  properties:
+                    credentialsSecretRef:
+                      description: "Secret with the same entries as for the repository of a Backup. The operator and the API servers read it. Not needed for a directory, or for gs:// with workload identity."
+                      properties:
+                        name:
+                          description: Name of the resource. It is in the same namespace.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    endpoint:
+                      description: "URL of the object store, if it is not Amazon's, Google's or Microsoft's. Changing it moves no data."
+                      maxLength: 512
+                      minLength: 1
+                      pattern: "^https?://[!-~]+$"
+                      type: string
+                    name:
+                      description: Name by which Volumes refer to the store.
+                      maxLength: 63
+                      minLength: 1
+                      pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                      type: string
+                    region:
+                      description: Region of the bucket. Required by some object stores.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                    url:
+                      description: "Where the objects are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. With another name or url it is another store, and the data moves."
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                      type: string
+                  required:
+                  - name
+                  - url
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-validations:
+                - message: each cold store needs its own name
+                  rule: "self.all(a, self.exists_one(b, a.name == b.name))"
               config:
                 additionalProperties:
                   type: string
@@ -5659,6 +5707,60 @@ spec:
                 description: "Disk space of all storage nodes together, in bytes."
                 format: int64
                 type: integer
+              coldStores:
+                description: "The stores of spec.coldStores, and removed ones until they are empty."
+                items:
+                  properties:
+                    bytes:
+                      description: Bytes of all volumes in the store.
+                      type: integer
+                    problem:
+                      description: "Why data cannot be read, moved or deleted. Absent if the store works."
+                      type: string
+                    store:
+                      description: The store as spec.coldStores last had it.
+                      properties:
+                        credentialsSecretRef:
+                          description: "Secret with the same entries as for the repository of a Backup. The operator and the API servers read it. Not needed for a directory, or for gs:// with workload identity."
+                          properties:
+                            name:
+                              description: Name of the resource. It is in the same namespace.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        endpoint:
+                          description: "URL of the object store, if it is not Amazon's, Google's or Microsoft's. Changing it moves no data."
+                          maxLength: 512
+                          minLength: 1
+                          pattern: "^https?://[!-~]+$"
+                          type: string
+                        name:
+                          description: Name by which Volumes refer to the store.
+                          maxLength: 63
+                          minLength: 1
+                          pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                          type: string
+                        region:
+                          description: Region of the bucket. Required by some object stores.
+                          maxLength: 64
+                          minLength: 1
+                          type: string
+                        url:
+                          description: "Where the objects are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. With another name or url it is another store, and the data moves."
+                          maxLength: 1024
+                          minLength: 1
+                          pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                          type: string
+                      required:
+                      - name
+                      - url
+                      type: object
+                  type: object
+                type: array
               conditions:
                 description: "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec)."
                 items:
@@ -8716,6 +8818,54 @@ spec:
                 - fieldPath: .minNodes
                   message: must not be above maxNodes
                   rule: self.minNodes <= self.maxNodes
+              coldStores:
+                description: Object stores to which Volumes of this cluster may move cold data. Removing one recalls its data. At most 16 items. Each cold store needs its own name.
+                items:
+                  properties:
+                    credentialsSecretRef:
+                      description: "Secret with the same entries as for the repository of a Backup. The operator and the API servers read it. Not needed for a directory, or for gs:// with workload identity."
+                      properties:
+                        name:
+                          description: Name of the resource. It is in the same namespace.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    endpoint:
+                      description: "URL of the object store, if it is not Amazon's, Google's or Microsoft's. Changing it moves no data."
+                      maxLength: 512
+                      minLength: 1
+                      pattern: "^https?://[!-~]+$"
+                      type: string
+                    name:
+                      description: Name by which Volumes refer to the store.
+                      maxLength: 63
+                      minLength: 1
+                      pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                      type: string
+                    region:
+                      description: Region of the bucket. Required by some object stores.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                    url:
+                      description: "Where the objects are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. With another name or url it is another store, and the data moves."
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                      type: string
+                  required:
+                  - name
+                  - url
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-validations:
+                - message: each cold store needs its own name
+                  rule: "self.all(a, self.exists_one(b, a.name == b.name))"
               config:
                 additionalProperties:
                   type: string
@@ -11639,6 +11789,60 @@ spec:
                 description: "Disk space of all storage nodes together, in bytes."
                 format: int64
                 type: integer
+              coldStores:
+                description: "The stores of spec.coldStores, and removed ones until they are empty."
+                items:
+                  properties:
+                    bytes:
+                      description: Bytes of all volumes in the store.
+                      type: integer
+                    problem:
+                      description: "Why data cannot be read, moved or deleted. Absent if the store works."
+                      type: string
+                    store:
+                      description: The store as spec.coldStores last had it.
+                      properties:
+                        credentialsSecretRef:
+                          description: "Secret with the same entries as for the repository of a Backup. The operator and the API servers read it. Not needed for a directory, or for gs:// with workload identity."
+                          properties:
+                            name:
+                              description: Name of the resource. It is in the same namespace.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        endpoint:
+                          description: "URL of the object store, if it is not Amazon's, Google's or Microsoft's. Changing it moves no data."
+                          maxLength: 512
+                          minLength: 1
+                          pattern: "^https?://[!-~]+$"
+                          type: string
+                        name:
+                          description: Name by which Volumes refer to the store.
+                          maxLength: 63
+                          minLength: 1
+                          pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                          type: string
+                        region:
+                          description: Region of the bucket. Required by some object stores.
+                          maxLength: 64
+                          minLength: 1
+                          type: string
+                        url:
+                          description: "Where the objects are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. With another name or url it is another store, and the data moves."
+                          maxLength: 1024
+                          minLength: 1
+                          pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
+                          type: string
+                      required:
+                      - name
+                      - url
+                      type: object
+                  type: object
+                type: array
               conditions:
                 description: "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec)."
                 items:

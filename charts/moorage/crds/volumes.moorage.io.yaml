@@ -325,12 +325,40 @@ spec:
                         type: string
                       description: Selects objects that have all of these tags.
                       type: object
+                    transitions:
+                      description: "Changes the storage class of objects by their age. With spec.tiering, that moves them to the cold store. At most 10 items."
+                      items:
+                        properties:
+                          date:
+                            description: "Applies to current objects from this date on (UTC), such as 2030-12-31."
+                            pattern: "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$"
+                            type: string
+                          days:
+                            description: Applies to current objects that are this many days old. At least 0.
+                            minimum: 0
+                            type: integer
+                          noncurrentDays:
+                            description: Applies to versions this many days after they were replaced or deleted. At least 0.
+                            minimum: 0
+                            type: integer
+                          storageClass:
+                            description: The new storage class.
+                            pattern: ^(STANDARD_IA|ONEZONE_IA|GLACIER_IR|GLACIER|DEEP_ARCHIVE)$
+                            type: string
+                        required:
+                        - storageClass
+                        type: object
+                        x-kubernetes-validations:
+                        - message: "must have exactly one of days, date and noncurrentDays"
+                          rule: "(has(self.days) ? 1 : 0) + (has(self.date) ? 1 : 0) + (has(self.noncurrentDays) ? 1 : 0) == 1"
+                      maxItems: 10
+                      type: array
                   required:
                   - id
                   type: object
                   x-kubernetes-validations:
-                  - message: "must delete something: set expirationDays, expirationDate, expiredObjectDeleteMarker, noncurrentDays or abortUploadDays"
-                    rule: has(self.expirationDays) || has(self.expirationDate) || self.expiredObjectDeleteMarker || has(self.noncurrentDays) || has(self.abortUploadDays)
+                  - message: "must delete or move something: set expirationDays, expirationDate, expiredObjectDeleteMarker, noncurrentDays, abortUploadDays or transitions"
+                    rule: has(self.expirationDays) || has(self.expirationDate) || self.expiredObjectDeleteMarker || has(self.noncurrentDays) || has(self.abortUploadDays) || has(self.transitions)
                   - message: "must have at most one of expirationDays, expirationDate and expiredObjectDeleteMarker"
                     rule: "(has(self.expirationDays) ? 1 : 0) + (has(self.expirationDate) ? 1 : 0) + (self.expiredObjectDeleteMarker ? 1 : 0) <= 1"
                   - fieldPath: .newerNoncurrentVersions
@@ -456,7 +484,7 @@ spec:
                     description: Where the backup is.
                     properties:
                       credentialsSecretRef:
-                        description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory."
+                        description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// serviceAccountKey, or those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory, or for gs:// with workload identity."
                         properties:
                           name:
                             description: Name of the resource. It is in the same namespace.
@@ -649,59 +677,64 @@ spec:
                 - schedule
                 type: object
               tiering:
-                description: "Moves data that has not been read for some time to an object store. If omitted, all data stays on the storage nodes. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported."
+                description: "Moves data that is seldom used to an object store; it stays readable. If omitted, all data is on the storage nodes: removing the field recalls it."
                 properties:
                   after:
-                    description: "Time since the last read after which data is moved. Must be a duration from 1h to 87600h, such as 720h."
+                    description: "Time since the last change or read after which data is offloaded. Objects with a cold S3 storage class are offloaded at any age, size and prefix. If omitted, only those are. Must be a duration from 1m to 87600h, such as 720h. Is needed for minSize and prefixes."
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: "must be a duration from 1h to 87600h, such as 720h"
-                      rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1h') && duration(self) <= duration('87600h')"
-                  store:
-                    description: Object store to which the data is moved.
-                    properties:
-                      bucket:
-                        description: Name of an existing bucket.
-                        maxLength: 63
-                        minLength: 3
-                        pattern: "^[a-z0-9][a-z0-9.-]*[a-z0-9]$"
-                        type: string
-                      credentialsSecretRef:
-                        description: Secret with the entries accessKeyId and secretAccessKey.
-                        properties:
-                          name:
-                            description: Name of the resource. It is in the same namespace.
-                            maxLength: 253
-                            minLength: 1
-                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
-                            type: string
-                        required:
-                        - name
-                        type: object
-                      endpoint:
-                        description: "URL of the object store. If omitted, Amazon S3 is used."
-                        maxLength: 512
-                        minLength: 1
-                        pattern: "^https?://[!-~]+$"
-                        type: string
-                      prefix:
-                        description: "Prefix for the keys of all objects, such as moorage/production/. If omitted, keys have no prefix."
-                        maxLength: 512
-                        type: string
-                      region:
-                        description: Region of the bucket. Required by some object stores.
-                        maxLength: 64
-                        minLength: 1
-                        type: string
-                    required:
-                    - bucket
-                    - credentialsSecretRef
-                    type: object
+                    - message: "must be a duration from 1m to 87600h, such as 720h"
+                      rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('87600h')"
+                  coldStore:
+                    description: "Name of a store in spec.coldStores of the StorageCluster. After a change, data moves there through the storage nodes."
+                    maxLength: 63
+                    minLength: 1
+                    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                    type: string
+                  minSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: "Smaller files stay on the storage nodes. Those of up to 64Ki always do. Must be a quantity of at least 64Ki, such as 1Mi."
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: "must be a quantity of at least 64Ki, such as 1Mi"
+                      rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('64Ki')) >= 0
+                  prefixes:
+                    description: "Only files whose keys begin with one of these are offloaded. If omitted, all. At most 100 items."
+                    items:
+                      maxLength: 1024
+                      type: string
+                    maxItems: 100
+                    type: array
+                  schedule:
+                    description: "Offloads only in the minutes that this cron schedule matches: * 1-5 * * * is from 1:00 to 5:59. If omitted, at any time. Must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly."
+                    maxLength: 128
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: "must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly"
+                      rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
+                  timeZone:
+                    default: Etc/UTC
+                    description: "Time zone of the schedule: a name of the IANA database, such as Europe/Berlin. Defaults to Etc/UTC."
+                    maxLength: 64
+                    minLength: 1
+                    pattern: "^[A-Za-z0-9_+/-]+$"
+                    type: string
+                  whenFreeBelowPercent:
+                    description: "Offloads only while a disk with data of the volume has less free space than this. If omitted, at any free space. From 1 to 100."
+                    maximum: 100
+                    minimum: 1
+                    type: integer
                 required:
-                - after
-                - store
+                - coldStore
                 type: object
+                x-kubernetes-validations:
+                - fieldPath: .after
+                  message: is needed for minSize and prefixes
+                  rule: has(self.after) || !has(self.minSize) && !has(self.prefixes)
               versioning:
                 default: Disabled
                 description: "What happens to versions of files, objects and keys that are replaced or deleted. Disabled: they are discarded. Enabled: they are kept, and S3 clients can list, read and restore them. Suspended: those that were written while versioning was enabled are kept. Cannot become Disabled again while versions are kept. Defaults to Disabled. Must be Enabled while objectLock is enabled."
@@ -737,6 +770,10 @@ spec:
           status:
             description: "Observed state, written by the operator."
             properties:
+              coldBytes:
+                description: Bytes that the volume has in cold stores. They are not part of usedBytes. Absent if there are none.
+                format: int64
+                type: integer
               conditions:
                 description: "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec)."
                 items:
@@ -1211,12 +1248,40 @@ spec:
                         type: string
                       description: Selects objects that have all of these tags.
                       type: object
+                    transitions:
+                      description: "Changes the storage class of objects by their age. With spec.tiering, that moves them to the cold store. At most 10 items."
+                      items:
+                        properties:
+                          date:
+                            description: "Applies to current objects from this date on (UTC), such as 2030-12-31."
+                            pattern: "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$"
+                            type: string
+                          days:
+                            description: Applies to current objects that are this many days old. At least 0.
+                            minimum: 0
+                            type: integer
+                          noncurrentDays:
+                            description: Applies to versions this many days after they were replaced or deleted. At least 0.
+                            minimum: 0
+                            type: integer
+                          storageClass:
+                            description: The new storage class.
+                            pattern: ^(STANDARD_IA|ONEZONE_IA|GLACIER_IR|GLACIER|DEEP_ARCHIVE)$
+                            type: string
+                        required:
+                        - storageClass
+                        type: object
+                        x-kubernetes-validations:
+                        - message: "must have exactly one of days, date and noncurrentDays"
+                          rule: "(has(self.days) ? 1 : 0) + (has(self.date) ? 1 : 0) + (has(self.noncurrentDays) ? 1 : 0) == 1"
+                      maxItems: 10
+                      type: array
                   required:
                   - id
                   type: object
                   x-kubernetes-validations:
-                  - message: "must delete something: set expirationDays, expirationDate, expiredObjectDeleteMarker, noncurrentDays or abortUploadDays"
-                    rule: has(self.expirationDays) || has(self.expirationDate) || self.expiredObjectDeleteMarker || has(self.noncurrentDays) || has(self.abortUploadDays)
+                  - message: "must delete or move something: set expirationDays, expirationDate, expiredObjectDeleteMarker, noncurrentDays, abortUploadDays or transitions"
+                    rule: has(self.expirationDays) || has(self.expirationDate) || self.expiredObjectDeleteMarker || has(self.noncurrentDays) || has(self.abortUploadDays) || has(self.transitions)
                   - message: "must have at most one of expirationDays, expirationDate and expiredObjectDeleteMarker"
                     rule: "(has(self.expirationDays) ? 1 : 0) + (has(self.expirationDate) ? 1 : 0) + (self.expiredObjectDeleteMarker ? 1 : 0) <= 1"
                   - fieldPath: .newerNoncurrentVersions
@@ -1342,7 +1407,7 @@ spec:
                     description: Where the backup is.
                     properties:
                       credentialsSecretRef:
-                        description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory."
+                        description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// serviceAccountKey, or those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory, or for gs:// with workload identity."
                         properties:
                           name:
                             description: Name of the resource. It is in the same namespace.
@@ -1535,59 +1600,64 @@ spec:
                 - schedule
                 type: object
               tiering:
-                description: "Moves data that has not been read for some time to an object store. If omitted, all data stays on the storage nodes. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported."
+                description: "Moves data that is seldom used to an object store; it stays readable. If omitted, all data is on the storage nodes: removing the field recalls it."
                 properties:
                   after:
-                    description: "Time since the last read after which data is moved. Must be a duration from 1h to 87600h, such as 720h."
+                    description: "Time since the last change or read after which data is offloaded. Objects with a cold S3 storage class are offloaded at any age, size and prefix. If omitted, only those are. Must be a duration from 1m to 87600h, such as 720h. Is needed for minSize and prefixes."
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: "must be a duration from 1h to 87600h, such as 720h"
-                      rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1h') && duration(self) <= duration('87600h')"
-                  store:
-                    description: Object store to which the data is moved.
-                    properties:
-                      bucket:
-                        description: Name of an existing bucket.
-                        maxLength: 63
-                        minLength: 3
-                        pattern: "^[a-z0-9][a-z0-9.-]*[a-z0-9]$"
-                        type: string
-                      credentialsSecretRef:
-                        description: Secret with the entries accessKeyId and secretAccessKey.
-                        properties:
-                          name:
-                            description: Name of the resource. It is in the same namespace.
-                            maxLength: 253
-                            minLength: 1
-                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
-                            type: string
-                        required:
-                        - name
-                        type: object
-                      endpoint:
-                        description: "URL of the object store. If omitted, Amazon S3 is used."
-                        maxLength: 512
-                        minLength: 1
-                        pattern: "^https?://[!-~]+$"
-                        type: string
-                      prefix:
-                        description: "Prefix for the keys of all objects, such as moorage/production/. If omitted, keys have no prefix."
-                        maxLength: 512
-                        type: string
-                      region:
-                        description: Region of the bucket. Required by some object stores.
-                        maxLength: 64
-                        minLength: 1
-                        type: string
-                    required:
-                    - bucket
-                    - credentialsSecretRef
-                    type: object
+                    - message: "must be a duration from 1m to 87600h, such as 720h"
+                      rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('87600h')"
+                  coldStore:
+                    description: "Name of a store in spec.coldStores of the StorageCluster. After a change, data moves there through the storage nodes."
+                    maxLength: 63
+                    minLength: 1
+                    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                    type: string
+                  minSize:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: "Smaller files stay on the storage nodes. Those of up to 64Ki always do. Must be a quantity of at least 64Ki, such as 1Mi."
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: "must be a quantity of at least 64Ki, such as 1Mi"
+                      rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('64Ki')) >= 0
+                  prefixes:
+                    description: "Only files whose keys begin with one of these are offloaded. If omitted, all. At most 100 items."
+                    items:
+                      maxLength: 1024
+                      type: string
+                    maxItems: 100
+                    type: array
+                  schedule:
+                    description: "Offloads only in the minutes that this cron schedule matches: * 1-5 * * * is from 1:00 to 5:59. If omitted, at any time. Must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly."
+                    maxLength: 128
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: "must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly"
+                      rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
+                  timeZone:
+                    default: Etc/UTC
+                    description: "Time zone of the schedule: a name of the IANA database, such as Europe/Berlin. Defaults to Etc/UTC."
+                    maxLength: 64
+                    minLength: 1
+                    pattern: "^[A-Za-z0-9_+/-]+$"
+                    type: string
+                  whenFreeBelowPercent:
+                    description: "Offloads only while a disk with data of the volume has less free space than this. If omitted, at any free space. From 1 to 100."
+                    maximum: 100
+                    minimum: 1
+                    type: integer
                 required:
-                - after
-                - store
+                - coldStore
                 type: object
+                x-kubernetes-validations:
+                - fieldPath: .after
+                  message: is needed for minSize and prefixes
+                  rule: has(self.after) || !has(self.minSize) && !has(self.prefixes)
               versioning:
                 default: Disabled
                 description: "What happens to versions of files, objects and keys that are replaced or deleted. Disabled: they are discarded. Enabled: they are kept, and S3 clients can list, read and restore them. Suspended: those that were written while versioning was enabled are kept. Cannot become Disabled again while versions are kept. Defaults to Disabled. Must be Enabled while objectLock is enabled."
@@ -1623,6 +1693,10 @@ spec:
           status:
             description: "Observed state, written by the operator."
             properties:
+              coldBytes:
+                description: Bytes that the volume has in cold stores. They are not part of usedBytes. Absent if there are none.
+                format: int64
+                type: integer
               conditions:
                 description: "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec)."
                 items:

@@ -88,6 +88,7 @@ paths:
                   extentsInOtherGroups: {type: integer}
                   lostExtents: {type: integer, description: Extents that their group does not hold any more}
                   leftOverExtents: {type: integer, description: Extents that other groups have held for more than a day and nothing refers to}
+                  coldExtents: {type: integer, description: Extents in cold stores. Missing objects are among the faults}
                   faults: {type: array, items: {type: string}, description: Wrong reference counts and usage counters; at most 100}
         default: {$ref: '#/components/responses/Problem'}
   /storage/snapshot:
@@ -175,7 +176,7 @@ paths:
         '206': {description: The requested range}
         '304': {description: Not modified}
         default: {$ref: '#/components/responses/Problem'}
-    head: {summary: Get the headers of a file, parameters: [{$ref: '#/components/parameters/snapshot'}, {$ref: '#/components/parameters/at'}, {$ref: '#/components/parameters/asOf'}], responses: {'200': {description: Headers}, default: {$ref: '#/components/responses/Problem'}}}
+    head: {summary: Get the headers of a file, description: X-Moorage-Cold-Bytes says how many of its bytes are in a cold store; it is absent if none are., parameters: [{$ref: '#/components/parameters/snapshot'}, {$ref: '#/components/parameters/at'}, {$ref: '#/components/parameters/asOf'}], responses: {'200': {description: Headers}, default: {$ref: '#/components/responses/Problem'}}}
     put:
       summary: Write a file atomically, or create a directory (path ends with "/")
       parameters:

@@ -64,7 +64,7 @@ class ArchitectureTest {
             .whereLayer(BACKUP)
             .mayOnlyAccessLayers(CLIENT, PROTOCOL)
             .whereLayer("api-server")
-            .mayOnlyAccessLayers(CLIENT, CRDS, PROTOCOL)
+            .mayOnlyAccessLayers(BACKUP, CLIENT, CRDS, PROTOCOL)
             .whereLayer("operator")
             .mayOnlyAccessLayers(BACKUP, CLIENT, CRDS, PROTOCOL)
             .whereLayer("local-kubernetes")

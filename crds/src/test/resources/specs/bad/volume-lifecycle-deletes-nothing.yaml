@@ -1,6 +1,6 @@
 # refused by: cel
 # field: spec.lifecycle[0]
-# message: must delete something
+# message: must delete or move something
 apiVersion: moorage.io/v1beta1
 kind: Volume
 metadata:

@@ -1,6 +1,6 @@
 # refused by: cel
 # field: spec.tiering.after
-# message: must be a duration from 1h to 87600h, such as 720h
+# message: must be a duration from 1m to 87600h, such as 720h
 apiVersion: moorage.io/v1beta1
 kind: Volume
 metadata:
@@ -9,8 +9,5 @@ spec:
   clusterRef:
     name: main
   tiering:
-    after: 1m
-    store:
-      bucket: cold
-      credentialsSecretRef:
-        name: k
+    after: 1s
+    coldStore: archive

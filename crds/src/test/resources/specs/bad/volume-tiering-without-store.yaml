@@ -1,5 +1,5 @@
 # refused by: schema
-# field: spec.tiering.store
+# field: spec.tiering.coldStore
 # message: Required value
 apiVersion: moorage.io/v1beta1
 kind: Volume

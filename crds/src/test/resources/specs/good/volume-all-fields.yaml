@@ -18,13 +18,12 @@ spec:
       name: photos-key
   tiering:
     after: 720h
-    store:
-      endpoint: https://objects.example.org:9000
-      region: eu-central-1
-      bucket: cold-photos
-      prefix: moorage/
-      credentialsSecretRef:
-        name: cold-store
+    coldStore: archive
+    minSize: 1Mi
+    prefixes: [raw/]
+    whenFreeBelowPercent: 40
+    schedule: "* 1-5 * * *"
+    timeZone: Europe/Berlin
   historyWindow: 24h
   snapshots:
     schedule: "*/15 8-18 * * mon-fri"

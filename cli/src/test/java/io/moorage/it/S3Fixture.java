@@ -1,5 +1,6 @@
 package io.moorage.it;
 
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.moorage.api.ApiServer;
 import io.moorage.api.config.ApiConfig;
@@ -10,6 +11,7 @@ import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.control.ControlPlane.VolumeRequest;
+import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.testkit.FreePorts;
@@ -199,6 +201,18 @@ public final class S3Fixture implements BeforeAllCallback {
     /** Returns a client of the storage nodes. */
     public static MoorageClient client() {
         return running.cluster().client;
+    }
+
+    public static KubernetesClient kubernetes() {
+        return running.cluster().admin;
+    }
+
+    /** Returns the resource of the cluster. */
+    public static Resource<StorageCluster> cluster() {
+        return kubernetes()
+                .resources(StorageCluster.class)
+                .inNamespace(RestCluster.NAMESPACE)
+                .withName("local");
     }
 
     /** Returns the resource of a volume. */

@@ -300,7 +300,7 @@ record GroupVolumeStore(
 
     @Override
     public VolumeCheck check(boolean repair) {
-        return VolumeCheck.run(volume, calls, extents, directory, repair);
+        return VolumeCheck.run(volume, calls, extents, directory, channels.coldTier(), repair);
     }
 
     @Override

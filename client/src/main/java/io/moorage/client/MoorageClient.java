@@ -1,5 +1,6 @@
 package io.moorage.client;
 
+import io.moorage.client.cold.ColdTier;
 import io.moorage.client.kv.GroupKv;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.LeaseRenewer;
@@ -11,6 +12,7 @@ import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.client.transfer.ContentWriter;
 import io.moorage.client.transfer.ExtentJoiner;
+import io.moorage.client.transfer.TierMover;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
@@ -81,6 +83,15 @@ public final class MoorageClient implements AutoCloseable {
 
     public ClusterAdmin admin() {
         return admin;
+    }
+
+    /** Returns the access to cold stores. Cold extents cannot be read until it is connected. */
+    public ColdTier coldTier() {
+        return channels.coldTier();
+    }
+
+    public TierMover tierMover() {
+        return new TierMover(channels, directory, calls);
     }
 
     /** Calls about the extents of groups, for {@link io.moorage.client.placement}. */

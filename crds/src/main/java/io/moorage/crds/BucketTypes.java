@@ -90,9 +90,9 @@ public final class BucketTypes {
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
     @ValidationRule(
             value =
-                    "has(self.expirationDays) || has(self.expirationDate) || self.expiredObjectDeleteMarker || has(self.noncurrentDays) || has(self.abortUploadDays)",
+                    "has(self.expirationDays) || has(self.expirationDate) || self.expiredObjectDeleteMarker || has(self.noncurrentDays) || has(self.abortUploadDays) || has(self.transitions)",
             message =
-                    "must delete something: set expirationDays, expirationDate, expiredObjectDeleteMarker, noncurrentDays or abortUploadDays")
+                    "must delete or move something: set expirationDays, expirationDate, expiredObjectDeleteMarker, noncurrentDays, abortUploadDays or transitions")
     @ValidationRule(
             value =
                     "(has(self.expirationDays) ? 1 : 0) + (has(self.expirationDate) ? 1 : 0) + (self.expiredObjectDeleteMarker ? 1 : 0) <= 1",
@@ -158,14 +158,41 @@ public final class BucketTypes {
             Integer abortUploadDays,
 
             @JsonPropertyDescription(
+                    "Changes the storage class of objects by their age. With spec.tiering, that moves them to the cold store.")
+            @Size(max = 10)
+            List<ClassTransition> transitions,
+
+            @JsonPropertyDescription(
                     "Element in which S3 clients get the conditions, if another one than usual: some compare it with what they sent.")
             FilterElement s3Filter) {
         public LifecycleRule {
             enabled = enabled == null ? true : enabled;
+            transitions = transitions == null ? List.of() : List.copyOf(transitions);
             tags = tags == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(tags));
             expiredObjectDeleteMarker = expiredObjectDeleteMarker == null ? false : expiredObjectDeleteMarker;
         }
     }
+
+    /** A change to a colder storage class. */
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    @ValidationRule(
+            value = "(has(self.days) ? 1 : 0) + (has(self.date) ? 1 : 0) + (has(self.noncurrentDays) ? 1 : 0) == 1",
+            message = "must have exactly one of days, date and noncurrentDays")
+    public record ClassTransition(
+            @JsonPropertyDescription("The new storage class.")
+            @Required
+            @Pattern("^(STANDARD_IA|ONEZONE_IA|GLACIER_IR|GLACIER|DEEP_ARCHIVE)$")
+            String storageClass,
+
+            @JsonPropertyDescription("Applies to current objects that are this many days old.") @Min(0)
+            Integer days,
+
+            @JsonPropertyDescription("Applies to current objects from this date on (UTC), such as 2030-12-31.")
+            @Pattern("^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$")
+            String date,
+
+            @JsonPropertyDescription("Applies to versions this many days after they were replaced or deleted.") @Min(0)
+            Integer noncurrentDays) {}
 
     /** How the XML of a lifecycle rule has its conditions. Usual are Filter for at most one, and And for several. */
     public enum FilterElement {

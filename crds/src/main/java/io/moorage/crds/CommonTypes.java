@@ -21,32 +21,6 @@ public final class CommonTypes {
             @Pattern(ValidationRules.DNS_SUBDOMAIN)
             String name) {}
 
-    /** A bucket of an S3-compatible object store outside of the cluster. */
-    @RecordBuilder
-    @JsonInclude(JsonInclude.Include.NON_EMPTY)
-    public record ObjectStore(
-            @JsonPropertyDescription("URL of the object store. If omitted, Amazon S3 is used.")
-            @Size(min = 1, max = 512)
-            @Pattern("^https?://[!-~]+$")
-            String endpoint,
-
-            @JsonPropertyDescription("Region of the bucket. Required by some object stores.") @Size(min = 1, max = 64)
-            String region,
-
-            @JsonPropertyDescription("Name of an existing bucket.")
-            @Required
-            @Size(min = 3, max = 63)
-            @Pattern("^[a-z0-9][a-z0-9.-]*[a-z0-9]$")
-            String bucket,
-
-            @JsonPropertyDescription(
-                    "Prefix for the keys of all objects, such as moorage/production/. If omitted, keys have no prefix.")
-            @Size(max = 512)
-            String prefix,
-
-            @JsonPropertyDescription("Secret with the entries accessKeyId and secretAccessKey.") @Required
-            Reference credentialsSecretRef) {}
-
     /** A place for backups outside of the cluster, and how to get there. */
     @RecordBuilder
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
@@ -55,7 +29,7 @@ public final class CommonTypes {
                     "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too.")
             @Required
             @Size(min = 1, max = 1024)
-            @Pattern("^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$")
+            @Pattern(ValidationRules.STORE_URL)
             String url,
 
             @JsonPropertyDescription(
@@ -68,7 +42,7 @@ public final class CommonTypes {
             String region,
 
             @JsonPropertyDescription(
-                    "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory.")
+                    "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// serviceAccountKey, or those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory, or for gs:// with workload identity.")
             Reference credentialsSecretRef,
 
             @JsonPropertyDescription(

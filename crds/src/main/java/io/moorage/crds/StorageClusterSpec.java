@@ -137,6 +137,14 @@ public record StorageClusterSpec(
                 message = "each site needs its own name")
         List<SiteTypes.Site> sites,
 
+        @JsonPropertyDescription(
+                "Object stores to which Volumes of this cluster may move cold data. Removing one recalls its data.")
+        @Size(max = 16)
+        @ValidationRule(
+                value = "self.all(a, self.exists_one(b, a.name == b.name))",
+                message = "each cold store needs its own name")
+        List<TierTypes.ColdStore> coldStores,
+
         @JsonPropertyDescription("If true, the operator changes nothing in the cluster and only updates its status.")
         @Default("false")
         Boolean paused) {
@@ -158,6 +166,7 @@ public record StorageClusterSpec(
         config = config == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(config));
         maintenance = maintenance == null ? List.of() : List.copyOf(maintenance);
         sites = sites == null ? List.of() : List.copyOf(sites);
+        coldStores = coldStores == null ? List.of() : List.copyOf(coldStores);
     }
 
     /** The groups of one replication factor. */

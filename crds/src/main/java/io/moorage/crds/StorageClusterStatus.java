@@ -74,6 +74,9 @@ public record StorageClusterStatus(
                 "Volumes that were deleted and whose data the storage nodes still have. A new Volume of the same name has it again. At most 100, those that are deleted next first.")
         List<DeletedVolume> deletedVolumes,
 
+        @JsonPropertyDescription("The stores of spec.coldStores, and removed ones until they are empty.")
+        List<TierTypes.ColdStoreStatus> coldStores,
+
         @JsonPropertyDescription("When autoscaling last changed spec.nodes.")
         String lastScaleTime,
 
@@ -85,6 +88,7 @@ public record StorageClusterStatus(
         nodes = nodes == null ? List.of() : List.copyOf(nodes);
         groups = groups == null ? List.of() : List.copyOf(groups);
         deletedVolumes = deletedVolumes == null ? List.of() : List.copyOf(deletedVolumes);
+        coldStores = coldStores == null ? List.of() : List.copyOf(coldStores);
     }
 
     /** Data whose Volume was deleted. */

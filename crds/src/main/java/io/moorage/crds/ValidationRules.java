@@ -57,5 +57,8 @@ public final class ValidationRules {
     public static final String RFC_3339 =
             "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$";
 
+    /** URL of a place in an object store, or of a directory. */
+    static final String STORE_URL = "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$";
+
     private ValidationRules() {}
 }

@@ -18,7 +18,6 @@ import io.moorage.crds.BucketTypes.S3Settings;
 import io.moorage.crds.BucketTypes.Versioning;
 import io.moorage.crds.CommonTypes.BackupRepository;
 import io.moorage.crds.CommonTypes.DeletionPolicy;
-import io.moorage.crds.CommonTypes.ObjectStore;
 import io.moorage.crds.CommonTypes.Reference;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
@@ -114,8 +113,8 @@ public record VolumeSpec(
         Encryption encryption,
 
         @JsonPropertyDescription(
-                "Moves data that has not been read for some time to an object store. If omitted, all data stays on the storage nodes. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported.")
-        Tiering tiering,
+                "Moves data that is seldom used to an object store; it stays readable. If omitted, all data is on the storage nodes: removing the field recalls it.")
+        TierTypes.Tiering tiering,
 
         @JsonPropertyDescription(
                 "How long every earlier state of the volume can be read and restored. Replaced and deleted data keeps its space for that long, and does not count towards size. The data of a deleted Volume also stays at least that long. If omitted, the volume keeps the window that it has; a new volume has none. 0s closes the window and discards its history.")
@@ -242,22 +241,6 @@ public record VolumeSpec(
                     "Secret whose entry masterKey holds 32 bytes. They encrypt the volume's data key. Without this Secret the data is lost.")
             @Required
             Reference keySecretRef) {}
-
-    /** Moves data that has not been read for some time to an object store. */
-    @RecordBuilder
-    @JsonInclude(JsonInclude.Include.NON_EMPTY)
-    public record Tiering(
-            @JsonPropertyDescription("Time since the last read after which data is moved.")
-            @Required
-            @Size(max = 32)
-            @ValidationRule(
-                    value = ValidationRules.IS_DURATION
-                            + " && duration(self) >= duration('1h') && duration(self) <= duration('87600h')",
-                    message = "must be a duration from 1h to 87600h, such as 720h")
-            String after,
-
-            @JsonPropertyDescription("Object store to which the data is moved.") @Required
-            ObjectStore store) {}
 
     /** Limits of a volume's change feed. */
     @RecordBuilder

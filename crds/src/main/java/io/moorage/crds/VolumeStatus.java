@@ -41,6 +41,10 @@ public record VolumeStatus(
         @JsonPropertyDescription("Bytes that the volume takes on each replica, including snapshots.")
         Long usedBytes,
 
+        @JsonPropertyDescription(
+                "Bytes that the volume has in cold stores. They are not part of usedBytes. Absent if there are none.")
+        Long coldBytes,
+
         @JsonPropertyDescription("usedBytes in a readable form, such as 1.5Gi.")
         String used,
 

@@ -80,7 +80,11 @@ public final class MoorageOperator implements AutoCloseable {
         InstantSource clock = InstantSource.system();
         EventRecorder events = new EventRecorder(kubernetes, clock);
         certificates = new ClusterCertificates(events, registry, clock);
-        clients = new ClusterClients(cluster -> certificates.identity(cluster, kubernetes));
+        RepositoryAccess repositories =
+                new RepositoryAccess(kubernetes, config.namespace().isEmpty());
+        clients = new ClusterClients(
+                cluster -> certificates.identity(cluster, kubernetes),
+                (cluster, client) -> client.coldTier().connect(repositories.coldStores(cluster)));
         catalogs = new VolumeCatalogs(cluster -> new GrpcVolumeOperations(clients.get(cluster, kubernetes)), clock);
         Platform platform = new Platform(
                 config.namespace(),
@@ -104,8 +108,6 @@ public final class MoorageOperator implements AutoCloseable {
                         new DeletedVolumes(catalogs, kubernetes, events, clock),
                         clock),
                 config);
-        RepositoryAccess repositories =
-                new RepositoryAccess(kubernetes, config.namespace().isEmpty());
         VolumeRestores restores = new VolumeRestores(kubernetes, clients, repositories, copies);
         sites = new VolumeSites(cluster -> clients.get(cluster, kubernetes), repositories, events, registry);
         register(new VolumeReconciler(catalogs, restores, sites, events, clock), config);

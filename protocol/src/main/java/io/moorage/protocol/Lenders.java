@@ -36,7 +36,7 @@ public final class Lenders {
                 .map(volume -> volume.toBuilder()
                         .setBorrowerReplicas(replicas.getOrDefault(volume.getId(), 0))
                         .addAllLenderGroups(of(volume)
-                                .flatMap(lender -> lender.getPlacementsList().stream())
+                                .flatMap(lender -> ColdPlaces.inGroups(lender).stream())
                                 .map(ExtentPlacement::getGroupId)
                                 .distinct()
                                 .toList())

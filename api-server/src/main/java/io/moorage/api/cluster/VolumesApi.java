@@ -12,6 +12,7 @@ import io.moorage.client.control.ControlPlane.VolumeChange;
 import io.moorage.client.control.ControlPlane.VolumeRequest;
 import io.moorage.client.control.ControlPlane.VolumeUpdate;
 import io.moorage.client.control.ManagedVolume;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.LoanTotal;
@@ -286,7 +287,9 @@ public final class VolumesApi {
                         "bytes",
                         usage.getLogicalBytes(),
                         "storedBytes",
-                        usage.getStoredBytes(),
+                        usage.getStoredBytes() - ColdPlaces.coldBytes(volume),
+                        "coldBytes",
+                        ColdPlaces.coldBytes(volume),
                         "borrowedBytes",
                         volume.getLoansList().stream()
                                 .mapToLong(LoanTotal::getStoredBytes)

@@ -29,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** GET and HEAD of files, lists of directories, and the list of files that have lost bytes. */
 public final class FileReads {
@@ -120,6 +121,9 @@ public final class FileReads {
     private static void setHeaders(Context context, Entry entry) {
         context.header("ETag", EntryJson.etag(entry));
         context.header("Accept-Ranges", "bytes");
+        if (entry.getColdBytes() > 0) {
+            context.header("X-Moorage-Cold-Bytes", Long.toString(entry.getColdBytes()));
+        }
         context.header("X-Moorage-Version", Long.toString(entry.getVersion()));
         context.header("Last-Modified", HttpDates.toHeader(Instant.ofEpochMilli(entry.getModifiedAtMs())));
         for (MetadataItem item : entry.getMetadataList()) {
@@ -206,7 +210,11 @@ public final class FileReads {
         json.put("extentsInOtherGroups", check.extents().extents());
         json.put("lostExtents", check.extents().lost());
         json.put("leftOverExtents", check.extents().leftOver());
-        json.put("faults", references.getFaultsList());
+        json.put("coldExtents", check.coldExtents());
+        json.put(
+                "faults",
+                Stream.concat(references.getFaultsList().stream(), check.coldFaults().stream())
+                        .toList());
         exchange.json(200, json);
     }
 

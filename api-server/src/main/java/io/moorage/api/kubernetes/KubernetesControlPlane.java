@@ -39,6 +39,7 @@ public final class KubernetesControlPlane implements ControlPlane {
     private final KubernetesVolumes volumes;
     private final KubernetesNodes nodes;
     private final GroupControl groups;
+    private final KubernetesColdStores coldStores;
     private volatile Map<String, String> nameByAddress;
 
     /**
@@ -56,6 +57,7 @@ public final class KubernetesControlPlane implements ControlPlane {
         this.nodes = new KubernetesNodes(
                 kubernetes, watch, live, errors, address -> Optional.ofNullable(nameByAddress.get(address)));
         this.groups = new GroupControl(client.admin(), nodes::automation);
+        this.coldStores = new KubernetesColdStores(kubernetes, watch::cluster, client);
     }
 
     /** Addresses (host:port) of the storage nodes to query until Kubernetes names them all. */
@@ -245,6 +247,7 @@ public final class KubernetesControlPlane implements ControlPlane {
 
     @Override
     public void close() {
+        coldStores.close();
         groups.close();
         watch.close();
         kubernetes.client().close();

@@ -15,8 +15,10 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.VersionListing;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.EntryVersion;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListVersionsResponse;
@@ -34,7 +36,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes what the lifecycle rules of buckets let expire.
+ * Deletes what the lifecycle rules of buckets let expire, and changes storage classes by their transitions.
  *
  * <p>One thread scans all buckets 24 times a day (a configured shorter day has proportionally shorter pauses, at least
  * 0.5 s). In each bucket it aborts expired uploads and then goes through all versions, key by key, newest first.
@@ -178,6 +180,7 @@ final class LifecycleRunner implements AutoCloseable {
                         left--;
                     } else {
                         newerNoncurrent++;
+                        transition(evaluation, version);
                     }
                 }
             }
@@ -191,6 +194,32 @@ final class LifecycleRunner implements AutoCloseable {
                 }
             } else if (evaluation.isExpired(forRules(newest), now)) {
                 deleteCurrent(newest.getEntry());
+            } else {
+                transition(evaluation, newest);
+            }
+        }
+
+        private void transition(LifecycleEvaluation evaluation, EntryVersion version) {
+            Entry entry = version.getEntry();
+            Optional<String> due = evaluation.transition(
+                    forRules(version), version.getLatest(), new StoredObject(entry).storageClass(), now);
+            if (due.isEmpty() || entry.getKind() != EntryKind.ENTRY_KIND_FILE) {
+                return;
+            }
+            try {
+                bucket.store()
+                        .versions()
+                        .setAttributes(
+                                entry.getKey(),
+                                VersionedStore.version(entry.getVersion()),
+                                List.of(StoredObject.item(ColdPlaces.STORAGE_CLASS, due.get())),
+                                List.of(),
+                                Precondition.getDefaultInstance(),
+                                CallOptions.DEFAULT);
+            } catch (MoorageException e) {
+                if (e.code() != ErrorCode.ERROR_CODE_NOT_FOUND) {
+                    throw e;
+                }
             }
         }
 

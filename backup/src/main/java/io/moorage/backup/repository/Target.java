@@ -1,6 +1,6 @@
 package io.moorage.backup.repository;
 
-import java.io.Closeable;
+import io.moorage.client.cold.ObjectStore;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Where the files of a repository are. Names have parts separated by "/". Thread-safe. */
-interface Target extends Closeable {
+interface Target extends ObjectStore {
     /** Names of the files in a repository's directories: the SHA-256 of their content. */
     Pattern FILE_NAME = Pattern.compile("[0-9a-f]{64}");
 
@@ -27,25 +27,13 @@ interface Target extends Closeable {
     /** Returns the content of a file; empty if it does not exist. */
     Optional<byte[]> read(String name) throws IOException;
 
-    /**
-     * Returns a part of a file: fewer bytes than asked for if it ends before, none if it begins at or after the end.
-     *
-     * @throws RepositoryException if the file does not exist
-     */
+    /** @throws RepositoryException if the file does not exist */
+    @Override
     byte[] read(String name, long offset, int length) throws IOException;
-
-    /** Creates a file, whole or not at all. Replaces one of the same name, which has the same content. */
-    void write(String name, byte[] content, int length) throws IOException;
 
     default void write(String name, byte[] content) throws IOException {
         write(name, content, content.length);
     }
-
-    /** Deletes a file; does nothing if it does not exist. */
-    void delete(String name) throws IOException;
-
-    /** Returns the paths of all files below a directory. */
-    List<String> listPaths(String directory) throws IOException;
 
     /** Returns the names of the repository's files below a directory. Omits temporary and foreign files, such as .DS_Store. */
     default List<String> list(String directory) throws IOException {

@@ -2,8 +2,11 @@ package io.moorage.backup.repository;
 
 import io.moorage.protocol.tls.CaCertificates;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.util.Base64;
+import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.TrustManager;
@@ -30,6 +33,8 @@ public record TargetLocation(
         ACCOUNT_NAME("accountName", "AZURE_STORAGE_ACCOUNT"),
         ACCOUNT_KEY("accountKey", "AZURE_STORAGE_KEY"),
         SAS_TOKEN("sasToken", "AZURE_STORAGE_SAS_TOKEN"),
+        /** The JSON key of a Google service account. The variable names a file. */
+        SERVICE_ACCOUNT_KEY("serviceAccountKey", "GOOGLE_APPLICATION_CREDENTIALS"),
         /** The only trusted CAs, in PEM; by default those of the JDK. The variable names a file. */
         CA_CERTIFICATES("ca.crt", "AWS_CA_BUNDLE");
 
@@ -53,9 +58,25 @@ public record TargetLocation(
 
         /** Whether the object store of a repository's URL uses it. */
         public boolean appliesTo(String url) {
+            if (this == SERVICE_ACCOUNT_KEY) {
+                return url.startsWith("gs:");
+            }
             return !url.startsWith("file:")
                     && (this == CA_CERTIFICATES || variable.startsWith("AZURE") == url.startsWith("azblob:"));
         }
+    }
+
+    /** Returns the credentials in the data of a Secret. @param data values in base64; may be null */
+    public static Map<Credential, String> credentialsOf(Map<String, String> data) {
+        Map<Credential, String> credentials = new EnumMap<>(Credential.class);
+        for (Credential credential : Credential.values()) {
+            Optional.ofNullable(data)
+                    .map(entries -> entries.get(credential.entry))
+                    .map(value -> new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8).strip())
+                    .filter(value -> !value.isEmpty())
+                    .ifPresent(value -> credentials.put(credential, value));
+        }
+        return credentials;
     }
 
     /** @throws RepositoryException if the URL is not one of a repository, or credentials are missing */
@@ -66,6 +87,11 @@ public record TargetLocation(
             String prefix = path.isEmpty() ? "" : path + "/";
             if (url.startsWith("file:///") && !path.isEmpty()) {
                 return new DirectoryTarget(Path.of(uri.getPath()));
+            }
+            boolean hasOnlyHmacKey = credentials.containsKey(Credential.ACCESS_KEY_ID)
+                    && !credentials.containsKey(Credential.SERVICE_ACCOUNT_KEY);
+            if (url.matches("gs://[^/].*") && !hasOnlyHmacKey) {
+                return new GoogleTarget(this, uri.getAuthority(), prefix);
             }
             if (url.matches("(s3|gs)://[^/].*")) {
                 return new BucketTarget(this, uri.getAuthority(), prefix);
@@ -94,10 +120,9 @@ public record TargetLocation(
 
     String require(Credential credential) throws RepositoryException {
         return find(credential)
-                .orElseThrow(
-                        () -> new RepositoryException("the repository " + url + " needs credentials: add the entry '"
-                                + credential.entry + "' to the Secret of credentialsSecretRef, or set "
-                                + credential.variable + " for the command line"));
+                .orElseThrow(() -> new RepositoryException(url + " needs credentials: add the entry '"
+                        + credential.entry + "' to the Secret of credentialsSecretRef, or set "
+                        + credential.variable + " for the command line"));
     }
 
     /** Returns the trusted CAs; empty for those of the JDK. */

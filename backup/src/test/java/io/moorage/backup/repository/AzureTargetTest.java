@@ -122,4 +122,9 @@ class AzureTargetTest {
                 OffsetDateTime.now().plusHours(1), BlobContainerSasPermission.parse("r")));
         assertThat(open("backups", Credential.SAS_TOKEN, valid).read("config")).isEmpty();
     }
+
+    @Test
+    void containerHoldsColdExtents() throws IOException {
+        ColdObjectsTest.check(open("backups/cold", Credential.ACCOUNT_KEY, KEY));
+    }
 }

@@ -44,6 +44,10 @@ public final class FsckCommand extends CliCommand {
                             result.path("noncurrentVersions").asLong(), "noncurrent version", "noncurrent versions")
                     + " and " + Units.count(result.path("extents").asLong(), "extent", "extents") + ", "
                     + result.path("extentsInOtherGroups").asLong() + " of them in other groups than the volume's own");
+            if (result.path("coldExtents").asLong() > 0) {
+                session.info("looked for the objects of "
+                        + Units.count(result.path("coldExtents").asLong(), "extent", "extents") + " in cold stores");
+            }
             result.path("faults").forEach(fault -> session.info("fault: " + fault.asText()));
             report(lost, "not held any more by the group that stores them");
             report(leftOver, "held for more than a day, and nothing refers to them");

@@ -100,7 +100,7 @@ final class RepositoryOptions {
             if (value.isPresent() && credential.appliesTo(url)) {
                 values.put(
                         credential,
-                        credential == Credential.CA_CERTIFICATES
+                        credential == Credential.CA_CERTIFICATES || credential == Credential.SERVICE_ACCOUNT_KEY
                                 ? Files.readString(
                                         session.file(credential.variable()).orElseThrow())
                                 : value.get());

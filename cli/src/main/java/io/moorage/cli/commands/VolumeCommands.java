@@ -223,6 +223,9 @@ public final class VolumeCommands extends CliCommand.Group {
                     .row("versioning", volume.path("versioning").asText())
                     .row("created", volume.path("createdAt").asText())
                     .row("group", volume.path("group").asText());
+            if (usage.path("coldBytes").asLong() > 0) {
+                table.row("cold", ByteSize.format(usage.path("coldBytes").asLong()) + " in a cold store");
+            }
             if (usage.path("borrowedBytes").asLong() > 0) {
                 table.row(
                         "borrowed", ByteSize.format(usage.path("borrowedBytes").asLong()) + ", stored by its source");

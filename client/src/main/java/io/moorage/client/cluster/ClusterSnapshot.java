@@ -1,5 +1,6 @@
 package io.moorage.client.cluster;
 
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.Member;
@@ -147,7 +148,7 @@ public final class ClusterSnapshot {
      */
     public Optional<String> problemOfData(Volume volume) {
         return Stream.concat(
-                        volume.getPlacementsList().stream().map(ExtentPlacement::getGroupId),
+                        ColdPlaces.inGroups(volume).stream().map(ExtentPlacement::getGroupId),
                         volume.getLenderGroupsList().stream())
                 .map(id -> current(GroupId.of(id)))
                 .flatMap(id -> {

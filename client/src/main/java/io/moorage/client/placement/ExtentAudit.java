@@ -7,6 +7,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Lenders;
 import io.moorage.protocol.StoreLimits;
@@ -150,7 +151,7 @@ public final class ExtentAudit {
     /** @param owning groups that hold extents of the volume */
     private Findings audit(ClusterSnapshot cluster, GroupId home, Volume volume, Set<GroupId> owning) {
         Set<GroupId> groups = new HashSet<>(owning);
-        volume.getPlacementsList()
+        ColdPlaces.inGroups(volume)
                 .forEach(placement -> groups.add(cluster.current(GroupId.of(placement.getGroupId()))));
         return groups.isEmpty() ? Findings.NONE : new VolumeAudit(cluster, home, volume, groups).run();
     }

@@ -6,6 +6,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ConfirmReleases;
@@ -39,7 +40,7 @@ public final class ExtentReleases {
             if (home.leader().orElseThrow().getHasReleases()) {
                 Map<ByteString, PendingRelease> last = new LinkedHashMap<>();
                 for (PendingRelease release : extents.releases(home.id())) {
-                    if (deliver(cluster, release)) {
+                    if (!ColdPlaces.isCold(release.getGroupId()) && deliver(cluster, release)) {
                         last.put(release.getGroupId(), release);
                         delivered++;
                     }
@@ -67,7 +68,7 @@ public final class ExtentReleases {
         return true;
     }
 
-    private void confirm(GroupId home, PendingRelease last) {
+    void confirm(GroupId home, PendingRelease last) {
         calls.submit(
                 home,
                 Command.newBuilder()

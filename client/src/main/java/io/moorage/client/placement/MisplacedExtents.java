@@ -79,8 +79,8 @@ public final class MisplacedExtents {
         return cluster.group(id).filter(GroupSnapshot::isClosed).isPresent();
     }
 
-    /** Returns the groups that store extents of a volume, and how many bytes each stores for it. */
-    static Map<GroupId, Long> bytesByGroup(ClusterSnapshot cluster, GroupId home, Volume volume) {
+    /** Returns the groups and cold stores that store extents of a volume, and how many bytes each stores for it. */
+    public static Map<GroupId, Long> bytesByGroup(ClusterSnapshot cluster, GroupId home, Volume volume) {
         Map<GroupId, Long> bytes = new HashMap<>();
         long extentsElsewhere = 0;
         long bytesElsewhere = 0;

@@ -1,14 +1,24 @@
 package io.moorage.client.placement;
 
+import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cold.ColdTier;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
+import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.Lenders;
 import io.moorage.protocol.v1.CheckReferencesResponse;
+import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.ExtentPlacement;
+import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.Volume;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -18,15 +28,43 @@ import java.util.Optional;
  *
  * @param references of one replica's state; the others have the same, or they would have stopped
  * @param extents differences between the home group and the data groups
+ * @param coldFaults objects that cold stores lack, and stores that do not answer; one sentence each
  */
-public record VolumeCheck(CheckReferencesResponse references, ExtentAudit.Findings extents) {
+public record VolumeCheck(
+        CheckReferencesResponse references, ExtentAudit.Findings extents, long coldExtents, List<String> coldFaults) {
     /** @param repair whether to mend differences between groups */
     public static VolumeCheck run(
-            VolumeRef volume, GroupCalls calls, ExtentCalls extents, GroupDirectory directory, boolean repair) {
+            VolumeRef volume,
+            GroupCalls calls,
+            ExtentCalls extents,
+            GroupDirectory directory,
+            ColdTier coldTier,
+            boolean repair) {
         directory.refresh();
         ClusterSnapshot cluster = directory.recentSnapshot();
         ExtentAudit audit = new ExtentAudit(extents, calls, ExtentAudit.DEFAULT_GRACE, repair);
-        return new VolumeCheck(checkReferences(volume, extents, directory), audit.audit(cluster, volume));
+        CheckReferencesResponse references = checkReferences(volume, extents, directory);
+        long coldExtents = 0;
+        List<String> coldFaults = new ArrayList<>();
+        List<Volume> volumes = calls.listVolumes(
+                        volume.group(),
+                        ListVolumesRequest.newBuilder(),
+                        CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM))
+                .getVolumesList();
+        for (Volume owner : new Lenders(volumes).withLenders(volume.id())) {
+            for (ExtentPlacement store : ColdPlaces.inColdStores(owner)) {
+                coldExtents += store.getExtents();
+                try {
+                    new ColdAudit(extents, calls, cluster, volume.group(), owner, false)
+                            .run(coldTier, store.getGroupId())
+                            .lost()
+                            .forEach(place -> coldFaults.add(ColdAudit.describeLoss(place)));
+                } catch (IOException e) {
+                    coldFaults.add("its cold store cannot be checked: " + e.getMessage());
+                }
+            }
+        }
+        return new VolumeCheck(references, audit.audit(cluster, volume), coldExtents, coldFaults);
     }
 
     /** Asks a follower if there is one, because the leader has more to do. */

@@ -19,6 +19,8 @@ import io.moorage.protocol.v1.ListOwnersRequest;
 import io.moorage.protocol.v1.ListReleasesRequest;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.PendingRelease;
+import io.moorage.protocol.v1.PlanTiersRequest;
+import io.moorage.protocol.v1.PlanTiersResponse;
 import io.moorage.protocol.v1.Volume;
 import java.time.Duration;
 import java.util.List;
@@ -60,6 +62,14 @@ public final class ExtentCalls {
             request.setAfter(after);
         }
         return onLeader(group, stub -> stub.listExtents(request.build()));
+    }
+
+    /** Lists extents that are in the wrong tier, from the group's leader. */
+    public PlanTiersResponse planTiers(PlanTiersRequest request) {
+        return onLeader(
+                GroupId.of(request.getGroupId()),
+                stub -> stub.withDeadlineAfter(CHECK_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                        .planTiers(request));
     }
 
     /** Returns the releases that a group has for others, the oldest ones first. */

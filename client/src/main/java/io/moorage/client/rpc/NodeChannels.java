@@ -3,6 +3,7 @@ package io.moorage.client.rpc;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.moorage.client.cold.ColdTier;
 import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.netty.channel.ChannelOption;
@@ -26,6 +27,7 @@ public final class NodeChannels implements AutoCloseable {
     private final Map<String, ManagedChannel> bulk = new ConcurrentHashMap<>();
     private final ChannelCredentials credentials;
     private final ReadBudget readBudget;
+    private final ColdTier coldTier = new ColdTier();
 
     /**
      * @param identity certificate of this process; null for nodes without TLS
@@ -49,6 +51,11 @@ public final class NodeChannels implements AutoCloseable {
     /** Memory for extents that arrive on the bulk connections. */
     public ReadBudget readBudget() {
         return readBudget;
+    }
+
+    /** Returns the access to extents that are not on storage nodes. */
+    public ColdTier coldTier() {
+        return coldTier;
     }
 
     private ManagedChannel open(String address) {
@@ -76,6 +83,7 @@ public final class NodeChannels implements AutoCloseable {
 
     @Override
     public void close() {
+        coldTier.close();
         channels.values().forEach(ManagedChannel::shutdownNow);
         bulk.values().forEach(ManagedChannel::shutdownNow);
     }

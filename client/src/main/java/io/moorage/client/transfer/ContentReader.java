@@ -120,7 +120,7 @@ public final class ContentReader implements EntryReader {
         }
     }
 
-    private static ExtentRanges ranges(Entry entry, long offset, long length) {
+    private ExtentRanges ranges(Entry entry, long offset, long length) throws IOException {
         List<Extent> ranges = new ArrayList<>();
         long position = 0;
         for (Extent extent : entry.getExtentsList()) {
@@ -131,6 +131,7 @@ public final class ContentReader implements EntryReader {
             }
             position += extent.getLength();
         }
+        channels.coldTier().checkReachable(ranges);
         return new ExtentRanges(ranges);
     }
 
@@ -141,11 +142,17 @@ public final class ContentReader implements EntryReader {
         byte[] buffer = new byte[BUFFER_BYTES];
         try {
             while (rest.remaining() > 0 || !reads.isEmpty()) {
+                if (reads.isEmpty() && rest.isNextCold()) {
+                    Extent range = rest.nextRange();
+                    channels.coldTier().transfer(range, out);
+                    channels.coldTier().noteRead(volume, List.of(range));
+                    continue;
+                }
                 if (reads.isEmpty()) {
                     budget.take(BUDGET_TIMEOUT);
                     startRead(rest, members, reads);
                 }
-                while (rest.remaining() > 0 && reads.size() < CALLS_AHEAD && budget.takeSpare()) {
+                while (rest.remaining() > 0 && !rest.isNextCold() && reads.size() < CALLS_AHEAD && budget.takeSpare()) {
                     startRead(rest, members, reads);
                 }
                 reads.peek().transferTo(out, buffer);
@@ -192,6 +199,7 @@ public final class ContentReader implements EntryReader {
         // Queued before it starts, so that its memory is released even if starting fails.
         reads.add(read);
         read.start();
+        channels.coldTier().noteRead(volume, ranges);
     }
 
     /** The group that stores an extent, and the volume's id there. */

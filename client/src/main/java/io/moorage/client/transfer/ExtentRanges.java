@@ -1,5 +1,6 @@
 package io.moorage.client.transfer;
 
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.v1.Extent;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +23,16 @@ final class ExtentRanges {
     /** Bytes that {@link #next} has not returned yet. */
     long remaining() {
         return remaining;
+    }
+
+    /** Whether bytes remain, and the next ones are in a cold store. */
+    boolean isNextCold() {
+        return range < ranges.size() && ColdPlaces.isCold(ranges.get(range));
+    }
+
+    /** Returns the rest of the present range. */
+    Extent nextRange() {
+        return next(ranges.get(range).getLength() - offsetInRange).get(0);
     }
 
     /** Returns the ranges of the next bytes that are in one place: this many, or fewer if the next ones are elsewhere. */

@@ -123,6 +123,12 @@ final class ExtentUpload implements AutoCloseable {
         }
     }
 
+    /** Lets the next extent be the copy of another one. It keeps the high half of the id, by which audits compare extents. */
+    synchronized void openCopyOf(Extent original) {
+        open(original.getStoredLength());
+        current = current.toBuilder().setIdHigh(original.getIdHigh()).build();
+    }
+
     private void open(int capacity) {
         ThreadLocalRandom random = ThreadLocalRandom.current();
         long low = random.nextLong() | StoreLimits.INLINE_IDS;

@@ -10,6 +10,7 @@ import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Lenders;
 import io.moorage.protocol.StoreLimits;
@@ -113,7 +114,7 @@ public final class UnreadableSearch {
                         CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_EVENTUAL))
                 .getVolumesList();
         for (Volume found : new Lenders(volumes).withLenders(volume.id())) {
-            for (ExtentPlacement placement : found.getPlacementsList()) {
+            for (ExtentPlacement placement : ColdPlaces.inGroups(found)) {
                 GroupId group = directory.current(GroupId.of(placement.getGroupId()));
                 Set<Extent> missing = null;
                 for (Member member : directory

@@ -2,16 +2,19 @@ package io.moorage.operator.backup;
 
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.moorage.backup.repository.ColdTargets;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.RepositoryException;
 import io.moorage.backup.repository.TargetLocation;
 import io.moorage.backup.repository.TargetLocation.Credential;
 import io.moorage.crds.CommonTypes.BackupRepository;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.StorageCluster;
+import io.moorage.crds.TierTypes;
+import io.moorage.protocol.ColdPlaces;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -39,25 +42,48 @@ public final class RepositoryAccess {
     }
 
     private TargetLocation location(String namespace, BackupRepository spec) throws RepositoryException {
-        if (spec.url().startsWith("file:") && !allowsDirectories) {
-            throw new RepositoryException("spec.repository.url is " + spec.url()
-                    + "; directories are only for clusters of `moorage up`: use an object store");
+        checkAllowed("spec.repository.url", spec.url());
+        return location(namespace, spec.url(), spec.endpoint(), spec.region(), spec.credentialsSecretRef());
+    }
+
+    /** Returns the cold stores of a cluster. They follow later changes of the resource. */
+    public ColdTargets coldStores(StorageCluster cluster) {
+        return new ColdTargets(id -> {
+            StorageCluster present = kubernetes.resource(cluster).require();
+            for (TierTypes.ColdStore store : TierTypes.storesOf(present)) {
+                if (ColdPlaces.id(store.name(), store.url()).equals(id)) {
+                    checkAllowed("spec.coldStores[].url", store.url());
+                    return Optional.of(location(
+                            cluster.getMetadata().getNamespace(),
+                            store.url(),
+                            store.endpoint(),
+                            store.region(),
+                            store.credentialsSecretRef()));
+                }
+            }
+            return Optional.empty();
+        });
+    }
+
+    private void checkAllowed(String field, String url) throws RepositoryException {
+        if (url.startsWith("file:") && !allowsDirectories) {
+            throw new RepositoryException(
+                    field + " is " + url + "; directories are only for clusters of `moorage up`: use an object store");
         }
+    }
+
+    private TargetLocation location(String namespace, String url, String endpoint, String region, Reference secret)
+            throws RepositoryException {
         return new TargetLocation(
-                spec.url(),
-                Optional.ofNullable(spec.endpoint()),
-                Optional.ofNullable(spec.region()),
-                spec.credentialsSecretRef() == null ? Map.of() : credentials(namespace, spec.credentialsSecretRef()));
+                url,
+                Optional.ofNullable(endpoint),
+                Optional.ofNullable(region),
+                secret == null ? Map.of() : credentials(namespace, secret));
     }
 
     /** Reads the credentials of an object store or a site. @throws RepositoryException if the Secret does not exist */
     public Map<Credential, String> credentials(String namespace, Reference reference) throws RepositoryException {
-        Map<Credential, String> credentials = new EnumMap<>(Credential.class);
-        Secret store = secret(namespace, reference);
-        for (Credential credential : Credential.values()) {
-            find(store, credential.entry()).ifPresent(value -> credentials.put(credential, value));
-        }
-        return credentials;
+        return TargetLocation.credentialsOf(secret(namespace, reference).getData());
     }
 
     private Secret secret(String namespace, Reference reference) throws RepositoryException {

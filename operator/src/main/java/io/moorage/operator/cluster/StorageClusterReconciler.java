@@ -28,6 +28,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatusBuilder;
 import io.moorage.crds.StorageUser;
+import io.moorage.crds.TierTypes;
 import io.moorage.crds.Volume;
 import io.moorage.operator.cluster.certificates.ClusterCertificates;
 import io.moorage.operator.cluster.certificates.ClusterCertificates.CertificateRound;
@@ -49,6 +50,7 @@ import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.tiering.ColdTierTasks;
 import io.moorage.operator.volume.DeletedVolumes;
 import io.moorage.protocol.BuildVersion;
 import java.time.Duration;
@@ -88,6 +90,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link RollingUpdate} deletes at most one outdated pod, and only while all groups are at full strength. Nodes of
  *       versions before TLS restart all at once.
  *   <li>{@link ExtentTasks} keeps the extents that groups store for each other in order, and moves some to emptier disks.
+ *   <li>{@link ColdTierTasks} moves extents to cold stores and back.
  *   <li>{@link DiskReplacement} gives up a disk whose machine was lost or drained.
  *   <li>{@link DeletedVolumes} deletes data whose Volume or Snapshot was deleted.
  *   <li>{@link NodeAutoscaler} changes spec.nodes, and only while nothing else changes.
@@ -126,6 +129,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     private final ExtentTasks extentTasks;
     private final DeletedVolumes deletedVolumes;
     private final ScrubSchedule scrubs;
+    private final ColdTierTasks coldTier;
     private final ClusterObserver observer;
     private final ClusterMetrics metrics;
     private final ClusterInformers informers = new ClusterInformers();
@@ -156,6 +160,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         this.extentTasks = new ExtentTasks(groupTasks, clock);
         this.deletedVolumes = deletedVolumes;
         this.scrubs = new ScrubSchedule(events);
+        this.coldTier = new ColdTierTasks(events, registry, clock);
         this.observer = new ClusterObserver(clients, kubernetes);
         this.metrics = new ClusterMetrics(registry);
         this.clock = clock;
@@ -213,6 +218,9 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 deletedVolumes.list(cluster),
                 informers.get(cluster, Deployment.class).stream().findFirst(),
                 paused);
+        status = StorageClusterStatusBuilder.builder(status)
+                .coldStores(coldTier.status(cluster))
+                .build();
         if (!paused) {
             status = autoscale(round, status, context.getClient());
         }
@@ -273,6 +281,14 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         extentTasks.run(
                 round.cluster, client, round.snapshot, !changes.busy(), () -> endedGroupTasks.propagateEvent(id));
         deleteUnclaimedData(round);
+        if (!TierTypes.statusOf(round.cluster).isEmpty()) {
+            groupTasks.startSlow(
+                    "cold tier of " + round.cluster.getMetadata().getUid(),
+                    "StorageCluster " + id.getName() + ": moving cold data",
+                    coldTier.pass(
+                            round.cluster, client, round.snapshot, () -> informers.get(round.cluster, Volume.class)),
+                    () -> {});
+        }
         DiskReplacement.decide(
                         round.cluster,
                         round.snapshot,
@@ -327,8 +343,10 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 MachineDrains.evictions(round.cluster, round.snapshot, round.draining, round.canLoseNode()),
                 environment.platform(),
                 // Not the names in their specs: those may be of Secrets that do not belong to a user.
-                informers.get(round.cluster, StorageUser.class).stream()
-                        .flatMap(user -> Names.writtenSecret(user).stream())
+                Stream.concat(
+                                informers.get(round.cluster, StorageUser.class).stream()
+                                        .flatMap(user -> Names.writtenSecret(user).stream()),
+                                ColdTierTasks.secrets(round.cluster))
                         .toList());
         HashedResources desired;
         try {
@@ -465,6 +483,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         groupManager.forget(cluster);
         extentTasks.forget(cluster);
         deletedVolumes.forget(cluster);
+        coldTier.forget(cluster);
         resources.forget(cluster);
         metrics.forget(cluster);
         onDeleted.accept(cluster);

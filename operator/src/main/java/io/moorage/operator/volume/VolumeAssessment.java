@@ -9,6 +9,7 @@ import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpec.Compression;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.RetryDelays.NextRound;
+import io.moorage.operator.tiering.TierPolicies;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
@@ -114,10 +115,6 @@ record VolumeAssessment(
         if (spec.encryption() != null) {
             fields.add("spec.encryption");
         }
-        if (spec.tiering() != null) {
-            fields.add("spec.tiering");
-        }
-
         return fields.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Explanation(
@@ -136,6 +133,7 @@ record VolumeAssessment(
                 || group.readyMembers() < group.members().size()) {
             all.add(new Explanation("ReplicasNotReady", describeMembers(group)));
         }
+        TierPolicies.findProblem(resource, cluster, volume).ifPresent(all::add);
         if (group.group().hasFullMember()) {
             all.add(new Explanation(
                     "DiskFull", "a storage node of its group refuses new data, because its disk is full"));

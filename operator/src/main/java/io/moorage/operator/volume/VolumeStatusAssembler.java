@@ -16,6 +16,7 @@ import io.moorage.operator.common.GroupMembers;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.v1.VolumeUsage;
 import java.time.Instant;
 import java.util.List;
@@ -55,11 +56,13 @@ final class VolumeStatusAssembler {
         }
         if (assessment.volume().isPresent()) {
             VolumeUsage usage = assessment.volume().get().getUsage();
+            long coldBytes = ColdPlaces.coldBytes(assessment.volume().get());
             status.volumeId(assessment.volume().get().getId())
                     .entries(usage.getEntries())
                     .logicalBytes(usage.getLogicalBytes())
-                    .usedBytes(usage.getStoredBytes())
-                    .used(ByteSize.formatQuantity(usage.getStoredBytes()))
+                    .coldBytes(coldBytes == 0 ? null : coldBytes)
+                    .usedBytes(usage.getStoredBytes() - coldBytes)
+                    .used(ByteSize.formatQuantity(usage.getStoredBytes() - coldBytes))
                     .endpoints(new Endpoints(restEndpoint(volume, cluster), ApiEndpoints.s3(cluster)));
         }
         return status.conditions(conditions(volume, cluster, assessment, now)).build();
@@ -120,6 +123,7 @@ final class VolumeStatusAssembler {
         if (isSignificantChange(previous, now)
                 || !Objects.equals(previous.entries(), now.entries())
                 || !Objects.equals(previous.logicalBytes(), now.logicalBytes())
+                || !Objects.equals(previous.coldBytes(), now.coldBytes())
                 || !Objects.equals(previous.usedBytes(), now.usedBytes())) {
             return true;
         }
@@ -142,6 +146,7 @@ final class VolumeStatusAssembler {
         return VolumeStatusBuilder.builder(status)
                 .entries(null)
                 .logicalBytes(null)
+                .coldBytes(null)
                 .usedBytes(null)
                 .used(null)
                 .replicas(status.replicas().stream()

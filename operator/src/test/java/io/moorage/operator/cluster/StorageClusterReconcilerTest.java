@@ -235,6 +235,7 @@ class StorageClusterReconcilerTest {
             assertThat(DocumentedMetrics.exported(kubernetes.metrics().scrape()))
                     .filteredOn(name -> name.startsWith("moorage_"))
                     .containsExactlyElementsOf(DocumentedMetrics.of("operator").stream()
+                            .filter(name -> !name.startsWith("moorage_cold_"))
                             .filter(name ->
                                     name.startsWith("moorage_") && !name.matches("moorage_(backup|replication)_.*"))
                             .toList());

@@ -41,6 +41,7 @@ public final class CallerRoles implements ServerInterceptor {
             allow(ExtentServiceGrpc.getListExtentsMethod(), CLIENTS),
             allow(ExtentServiceGrpc.getFindMissingMethod(), CLIENTS),
             allow(ExtentServiceGrpc.getListReleasesMethod(), CLIENTS),
+            allow(ExtentServiceGrpc.getPlanTiersMethod(), CLIENTS),
             allow(ExtentServiceGrpc.getListOwnersMethod(), CLIENTS),
             allow(ExtentServiceGrpc.getCheckReferencesMethod(), CLIENTS),
             allow(NodeServiceGrpc.getDescribeMethod(), ALL),

@@ -32,6 +32,8 @@ import io.moorage.protocol.v1.ListOwnersRequest;
 import io.moorage.protocol.v1.ListOwnersResponse;
 import io.moorage.protocol.v1.ListReleasesRequest;
 import io.moorage.protocol.v1.ListReleasesResponse;
+import io.moorage.protocol.v1.PlanTiersRequest;
+import io.moorage.protocol.v1.PlanTiersResponse;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import io.moorage.protocol.v1.ReadExtentsResponse;
 import io.moorage.protocol.v1.WriteExtentRequest;
@@ -216,6 +218,16 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
             try (Replica.Reading reading =
                     raft.replica(GrpcCalls.groupId(request.getGroupId())).readNow()) {
                 return reading.view().checkReferences(request.getVolumeId());
+            }
+        });
+    }
+
+    @Override
+    public void planTiers(PlanTiersRequest request, StreamObserver<PlanTiersResponse> observer) {
+        GrpcCalls.answer(executor, observer, () -> {
+            try (Replica.Reading reading =
+                    raft.replica(GrpcCalls.groupId(request.getGroupId())).readNow()) {
+                return reading.view().planTiers(request, clock.millis());
             }
         });
     }

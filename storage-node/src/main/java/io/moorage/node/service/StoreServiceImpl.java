@@ -156,7 +156,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
             found.ifPresent(entry -> {
                 response.setEntry(
                         request.getMetadataOnly()
-                                ? entry.toBuilder().clearExtents().build()
+                                ? view.summarize(request.getVolumeId(), entry)
                                 : view.locate(request.getVolumeId(), entry));
                 boolean isOneInline =
                         entry.getExtentsCount() == 1 && entry.getExtents(0).getInline() && !request.getMetadataOnly();

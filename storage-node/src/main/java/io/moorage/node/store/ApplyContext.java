@@ -156,6 +156,10 @@ final class ApplyContext {
                 heldExtents.release(command.getReleaseExtents());
                 result.setDone(Done.getDefaultInstance());
             }
+            case NOTE_READS -> {
+                ReadTimes.note(this, volume(command), command.getNoteReads());
+                result.setDone(Done.getDefaultInstance());
+            }
             case CONFIRM_RELEASES -> {
                 ExtentOutbox.confirm(this, command.getConfirmReleases());
                 result.setDone(Done.getDefaultInstance());

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
@@ -169,6 +170,7 @@ final class ExtentReferences {
         }
         context.transaction.delete(Family.REFS, key);
         releasePlace(volume, extent, record);
+        ReadTimes.forget(context, key);
         volume.extents--;
         volume.storedBytes -= record.length();
         volume.dirty = true;
@@ -250,7 +252,11 @@ final class ExtentReferences {
                 }
             }
         }
-        return located.build();
+        return located.setColdBytes(located.getExtentsList().stream()
+                        .filter(ColdPlaces::isCold)
+                        .mapToLong(Extent::getLength)
+                        .sum())
+                .build();
     }
 
     /** Returns the extent's record or null. Skips the look-up for inline extents if the volume shares none. */

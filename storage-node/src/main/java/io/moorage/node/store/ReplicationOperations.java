@@ -47,7 +47,7 @@ final class ReplicationOperations {
                                 command.getTransact().getOtherwiseList().stream())
                         .anyMatch(operation -> !operation.hasGet() && !operation.hasRange());
             case CREATE_VOLUME, UPDATE_VOLUME, DELETE_VOLUME, SET_REPLICATION, START_CLONE, CONTINUE_CLONE -> false;
-            case CREATE_PIN, RENEW_PIN, RELEASE_PIN, SWEEP_HISTORY, EXPIRE_LEASES -> false;
+            case CREATE_PIN, RENEW_PIN, RELEASE_PIN, SWEEP_HISTORY, EXPIRE_LEASES, NOTE_READS -> false;
             case JOIN_EXTENTS, HOLD_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES, MOVE_EXTENTS -> false;
             case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, SET_CLOSED, OPERATION_NOT_SET -> false;
         };

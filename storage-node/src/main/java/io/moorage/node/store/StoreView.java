@@ -9,6 +9,7 @@ import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.Lenders;
 import io.moorage.protocol.StoreLimits;
@@ -23,6 +24,8 @@ import io.moorage.protocol.v1.ListVersionsResponse;
 import io.moorage.protocol.v1.PendingRelease;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.PinKind;
+import io.moorage.protocol.v1.PlanTiersRequest;
+import io.moorage.protocol.v1.PlanTiersResponse;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.VersionSelector;
 import io.moorage.protocol.v1.Volume;
@@ -408,9 +411,32 @@ public final class StoreView implements AutoCloseable {
         return result.build();
     }
 
+    /** Finds extents that are in the wrong tier; see {@link TierPlan}. */
+    public PlanTiersResponse planTiers(PlanTiersRequest request, long nowMs) {
+        ListExtentsResponse page = extents(
+                        request.getVolumeId(), request.hasAfter() ? request.getAfter() : null, TierPlan.MAX_EXTENTS)
+                .build();
+        return new TierPlan(view, request.getVolumeId(), request.getPolicy(), nowMs).run(page, volumes());
+    }
+
+    /** Returns an entry without its extents, but with {@code cold_bytes}. Looks extents up only if some may be cold. */
+    public Entry summarize(long volume, Entry entry) {
+        boolean mayBeCold = !entry.getExtentsList().stream().allMatch(Extent::getInline)
+                && volume(volume)
+                        .filter(found -> found.getBorrowedExtents() > 0 || ColdPlaces.coldBytes(found) > 0)
+                        .isPresent();
+        return (mayBeCold ? locate(volume, entry) : entry)
+                .toBuilder().clearExtents().build();
+    }
+
     /** Returns the oldest releases of extents that other groups have not confirmed. */
     public List<PendingRelease> releases(int limitPerGroup) {
         return ExtentOutbox.pending(view, limitPerGroup);
+    }
+
+    /** Whether the outbox has releases for cold stores, or for data groups. */
+    public boolean hasReleases(boolean cold) {
+        return releases(1).stream().anyMatch(release -> ColdPlaces.isCold(release.getGroupId()) == cold);
     }
 
     /** Whether deleted volumes have borrowed extents that sweeps must give back. */

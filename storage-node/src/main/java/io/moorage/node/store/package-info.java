@@ -51,7 +51,8 @@
  * <tr><td></td><td>volume, key, 0 (1 byte), ~(version + 2<sup>62</sup>)</td><td>version that deleted it, {@code Entry}: a noncurrent
  *     version that a client is reading</td></tr>
  * <tr><td>PINS</td><td>volume, name</td><td>{@code Pin}</td></tr>
- * <tr><td>DATA</td><td>volume, extent id (16 bytes)</td><td>the bytes of an inline extent</td></tr>
+ * <tr><td>DATA</td><td>volume, extent id (16 bytes)</td><td>the bytes of an inline extent; for another extent the group time
+ *     of its last read, see {@code ReadTimes}</td></tr>
  * <tr><td>REFS</td><td>volume, extent id (16 bytes)</td><td>references, stored length, CRC32C (4 bytes each), and where the extent is
  *     if it is in a data group, see {@code ExtentRecord}. Inline extents have a record only while two or more references share
  *     them</td></tr>

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The lifecycle rules of a bucket, without transitions (Amazon S3 user guide, "Lifecycle configuration elements"). Kubernetes
+ * The lifecycle rules of a bucket (Amazon S3 user guide, "Lifecycle configuration elements"). Kubernetes
  * checks the rules that administrators write; {@link #check} checks those of S3 clients, with the errors that they expect.
  */
 public record LifecycleConfiguration(List<LifecycleRule> rules) {
@@ -43,6 +43,7 @@ public record LifecycleConfiguration(List<LifecycleRule> rules) {
                 || rule.expirationDate() != null
                 || rule.expiredObjectDeleteMarker()
                 || rule.noncurrentDays() != null
+                || !rule.transitions().isEmpty()
                 || rule.abortUploadDays() != null;
     }
 

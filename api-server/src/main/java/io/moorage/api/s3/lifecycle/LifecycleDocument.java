@@ -1,14 +1,17 @@
 package io.moorage.api.s3.lifecycle;
 
 import io.moorage.api.http.HttpDates;
+import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
 import io.moorage.api.s3.http.XmlReader.Fields;
 import io.moorage.api.s3.http.XmlWriter;
+import io.moorage.crds.BucketTypes.ClassTransition;
 import io.moorage.crds.BucketTypes.FilterElement;
 import io.moorage.crds.BucketTypes.LifecycleRule;
 import io.moorage.crds.LifecycleRuleBuilder;
+import io.moorage.protocol.ColdPlaces;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.LocalDate;
@@ -27,7 +30,7 @@ public final class LifecycleDocument {
     /**
      * Rules without an ID are named rule-1, rule-2 and so on by their position.
      *
-     * @throws S3Exception MalformedXML, InvalidArgument, InvalidRequest; NotImplemented for transitions
+     * @throws S3Exception MalformedXML, InvalidArgument, InvalidRequest, InvalidStorageClass
      */
     public static LifecycleConfiguration read(InputStream body) throws IOException {
         return XmlReader.read(body, "LifecycleConfiguration", xml -> {
@@ -53,6 +56,7 @@ public final class LifecycleDocument {
         private Fields expiration = NONE;
         private Fields noncurrent = NONE;
         private Fields abort = NONE;
+        private final List<ClassTransition> transitions = new ArrayList<>();
 
         RuleReader(XmlReader xml) {
             this.xml = xml;
@@ -75,8 +79,8 @@ public final class LifecycleDocument {
                     case "NoncurrentVersionExpiration" ->
                         noncurrent = xml.fields("NoncurrentDays", "NewerNoncurrentVersions");
                     case "AbortIncompleteMultipartUpload" -> abort = xml.fields("DaysAfterInitiation");
-                    case "Transition", "NoncurrentVersionTransition" ->
-                        throw S3Exception.notImplemented(name + " is not implemented: there is one storage class.");
+                    case "Transition" -> addTransition(xml.fields("Days", "Date", "StorageClass"));
+                    case "NoncurrentVersionTransition" -> addTransition(xml.fields("NoncurrentDays", "StorageClass"));
                     default -> throw XmlReader.unexpected(name);
                 }
             });
@@ -94,12 +98,33 @@ public final class LifecycleDocument {
             return rule.id(id.isEmpty() ? defaultId : id)
                     .enabled(status.equals("Enabled"))
                     .expirationDays(expiration.integer("Days").orElse(null))
-                    .expirationDate(expirationDate())
+                    .expirationDate(date(expiration))
+                    .transitions(transitions)
                     .expiredObjectDeleteMarker(expiration.isTrue("ExpiredObjectDeleteMarker"))
                     .noncurrentDays(noncurrentDays.orElse(null))
                     .newerNoncurrentVersions(newerVersions.orElse(null))
                     .abortUploadDays(abort.integer("DaysAfterInitiation").orElse(null))
                     .build();
+        }
+
+        private void addTransition(Fields fields) {
+            String storageClass = fields.trimmed("StorageClass");
+            if (!ColdPlaces.COLD_CLASSES.contains(storageClass)) {
+                throw new S3Exception(
+                                S3ErrorCode.INVALID_STORAGE_CLASS,
+                                "The StorageClass of a transition must be one of " + ColdPlaces.COLD_CLASSES)
+                        .with("StorageClassRequested", storageClass);
+            }
+            Optional<Integer> days = fields.integer("Days");
+            Optional<Integer> noncurrentDays = fields.integer("NoncurrentDays");
+            if (fields.values().size() != 2 || days.or(() -> noncurrentDays).orElse(0) < 0) {
+                throw XmlReader.malformed("a transition must have either a number of days, 0 or more, or a Date");
+            }
+            if (transitions.size() == 2 * ColdPlaces.COLD_CLASSES.size()) {
+                throw XmlReader.malformed("a Rule has at most " + transitions.size() + " transitions");
+            }
+            transitions.add(
+                    new ClassTransition(storageClass, days.orElse(null), date(fields), noncurrentDays.orElse(null)));
         }
 
         private void checkFilterIsFirst() {
@@ -110,9 +135,8 @@ public final class LifecycleDocument {
         }
 
         /** Null if there is none. */
-        private String expirationDate() {
-            return expiration
-                    .date("Date")
+        private static String date(Fields action) {
+            return action.date("Date")
                     .map(date -> {
                         if (!date.truncatedTo(ChronoUnit.DAYS).equals(date)) {
                             throw S3Exception.invalidArgument(
@@ -204,6 +228,14 @@ public final class LifecycleDocument {
             xml.element("Filter", () -> writeConditions(xml, rule));
         }
         xml.text("Status", rule.enabled() ? "Enabled" : "Disabled");
+        for (ClassTransition transition : rule.transitions()) {
+            xml.element(transition.noncurrentDays() == null ? "Transition" : "NoncurrentVersionTransition", () -> {
+                xml.optional("Days", Optional.ofNullable(transition.days()));
+                xml.optional("Date", Optional.ofNullable(transition.date()).map(date -> date + "T00:00:00.000Z"));
+                xml.optional("NoncurrentDays", Optional.ofNullable(transition.noncurrentDays()));
+                xml.text("StorageClass", transition.storageClass());
+            });
+        }
         if (rule.expirationDays() != null || rule.expirationDate() != null || rule.expiredObjectDeleteMarker()) {
             xml.element("Expiration", () -> {
                 xml.optional("Days", Optional.ofNullable(rule.expirationDays()));

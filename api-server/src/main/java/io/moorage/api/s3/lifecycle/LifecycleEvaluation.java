@@ -1,7 +1,9 @@
 package io.moorage.api.s3.lifecycle;
 
 import io.moorage.api.http.HttpDates;
+import io.moorage.crds.BucketTypes.ClassTransition;
 import io.moorage.crds.BucketTypes.LifecycleRule;
+import io.moorage.protocol.ColdPlaces;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -92,6 +94,22 @@ public final class LifecycleEvaluation {
                         && !now.isBefore(after(version.since(), rule.noncurrentDays()))
                         && (rule.newerNoncurrentVersions() == null
                                 || newerNoncurrent >= rule.newerNoncurrentVersions()));
+    }
+
+    /** Returns the coldest storage class that is due for a version; empty unless it is colder than the present one. */
+    public Optional<String> transition(Version version, boolean isCurrent, String presentClass, Instant now) {
+        Comparator<String> byColdness = Comparator.comparingInt(ColdPlaces.COLD_CLASSES::indexOf);
+        return configuration.rules().stream()
+                .filter(rule -> rule.enabled() && matches(rule, version))
+                .flatMap(rule -> rule.transitions().stream())
+                .filter(transition -> isCurrent == (transition.noncurrentDays() == null))
+                .filter(transition -> !now.isBefore(
+                        transition.date() != null
+                                ? date(transition.date())
+                                : after(version.since(), isCurrent ? transition.days() : transition.noncurrentDays())))
+                .map(ClassTransition::storageClass)
+                .max(byColdness)
+                .filter(due -> byColdness.compare(due, presentClass) > 0);
     }
 
     /** When an incomplete upload is to be aborted; empty: no rule applies. */

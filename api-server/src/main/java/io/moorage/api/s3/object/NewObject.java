@@ -6,6 +6,7 @@ import io.moorage.api.s3.bucket.Tags;
 import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.v1.MetadataItem;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -26,15 +27,9 @@ import java.util.stream.Collectors;
 public record NewObject(String contentType, List<MetadataItem> metadata, List<MetadataItem> attributes, Tags tags) {
     private static final String METADATA_PREFIX = "x-amz-meta-";
     private static final int MAX_METADATA_BYTES = 2048;
-    /** The classes that need no restore before reading. They are stored and returned, and have no effect here. */
-    private static final Set<String> STORAGE_CLASSES = Set.of(
-            "STANDARD",
-            "REDUCED_REDUNDANCY",
-            "STANDARD_IA",
-            "ONEZONE_IA",
-            "INTELLIGENT_TIERING",
-            "GLACIER_IR",
-            "EXPRESS_ONEZONE");
+    /** The classes besides {@link ColdPlaces#COLD_CLASSES}. They are stored and returned, and have no effect. */
+    private static final Set<String> STORAGE_CLASSES =
+            Set.of("STANDARD", "REDUCED_REDUNDANCY", "INTELLIGENT_TIERING", "EXPRESS_ONEZONE");
 
     /** @throws S3Exception if a header is malformed or asks for something that is not implemented */
     public static NewObject of(Headers headers) {
@@ -46,7 +41,7 @@ public record NewObject(String contentType, List<MetadataItem> metadata, List<Me
             value.filter(text -> !text.isEmpty()).ifPresent(text -> attributes.add(StoredObject.item(attribute, text)));
         });
         headers.first("x-amz-storage-class").ifPresent(storageClass -> {
-            if (!STORAGE_CLASSES.contains(storageClass)) {
+            if (!STORAGE_CLASSES.contains(storageClass) && !ColdPlaces.COLD_CLASSES.contains(storageClass)) {
                 throw new S3Exception(S3ErrorCode.INVALID_STORAGE_CLASS).with("StorageClassRequested", storageClass);
             }
             if (!storageClass.equals(StoredObject.STANDARD)) {

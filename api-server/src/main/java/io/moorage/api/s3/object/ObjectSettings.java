@@ -12,6 +12,7 @@ import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
 import io.moorage.client.VersionedStore;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.Retention;
@@ -19,13 +20,17 @@ import io.moorage.protocol.v1.VersionSelector;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Sub-resources of objects: tags, retention, legal hold, ACL and restore. Thread-safe. */
 public final class ObjectSettings {
     private static final int MAX_DOCUMENT_BYTES = 64 * 1024;
+    private static final int MAX_RESTORE_DAYS = 36_500;
 
     public void getTagging(S3Exchange exchange, Bucket bucket) {
         StoredObject object = ObjectLookup.find(exchange, bucket);
@@ -126,13 +131,46 @@ public final class ObjectSettings {
         exchange.respond(200);
     }
 
-    /** Refuses RestoreObject as AWS does for objects that are not archived, which no object here ever is. */
-    public void restore(S3Exchange exchange, Bucket bucket) {
+    /** RestoreObject: asks the operator to recall an object, and to keep it on the storage nodes for some days of 24 hours. */
+    public void restore(S3Exchange exchange, Bucket bucket) throws IOException {
         StoredObject object = ObjectLookup.find(exchange, bucket);
-        throw new S3Exception(
-                        S3ErrorCode.INVALID_OBJECT_STATE,
-                        "Restore is not allowed for the object's current storage class")
-                .with("StorageClass", object.storageClass());
+        boolean isCold = object.entry().getColdBytes() > 0;
+        if (!isCold && !object.isRestored() && !ColdPlaces.hasColdClass(object.entry())) {
+            throw new S3Exception(
+                            S3ErrorCode.INVALID_OBJECT_STATE,
+                            "Restore is not allowed for the object's current storage class")
+                    .with("StorageClass", object.storageClass());
+        }
+        long untilMs =
+                Instant.now().plus(Duration.ofDays(restoreDays(body(exchange)))).toEpochMilli();
+        bucket.store()
+                .versions()
+                .setAttributes(
+                        exchange.key(),
+                        version(object),
+                        List.of(StoredObject.item(ColdPlaces.RESTORED_UNTIL, Long.toString(untilMs))),
+                        List.of(),
+                        Precondition.getDefaultInstance(),
+                        bucket.options());
+        exchange.respond(object.isRestored() && !isCold ? 200 : 202);
+    }
+
+    /** Reads a RestoreRequest. Its tier is ignored: there is one speed. */
+    private static int restoreDays(InputStream body) throws IOException {
+        return XmlReader.read(body, "RestoreRequest", xml -> {
+            Map<String, String> values = new HashMap<>();
+            xml.children(name -> {
+                switch (name) {
+                    case "Days", "Tier", "Description" -> values.put(name, xml.text());
+                    case "GlacierJobParameters" -> xml.fields("Tier");
+                    default -> throw XmlReader.unexpected(name);
+                }
+            });
+            return new XmlReader.Fields(values)
+                    .integer("Days")
+                    .filter(days -> days >= 1 && days <= MAX_RESTORE_DAYS)
+                    .orElseThrow(() -> XmlReader.malformed("Days must be 1 to " + MAX_RESTORE_DAYS));
+        });
     }
 
     private static InputStream body(S3Exchange exchange) throws IOException {

@@ -8,6 +8,7 @@ import io.moorage.api.s3.bucket.Tags;
 import io.moorage.api.s3.encryption.EncryptionInfo;
 import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.lifecycle.LifecycleEvaluation;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
@@ -36,7 +37,7 @@ public record StoredObject(Entry entry) {
     /** Tags in the form of x-amz-tagging. */
     static final String TAGS = "s3.tags";
 
-    static final String STORAGE_CLASS = "s3.storage-class";
+    static final String STORAGE_CLASS = ColdPlaces.STORAGE_CLASS;
     static final String REDIRECT = "s3.redirect";
 
     /**
@@ -114,6 +115,11 @@ public record StoredObject(Entry entry) {
         return attribute(STORAGE_CLASS).orElse(STANDARD);
     }
 
+    /** Whether a RestoreObject is running, or has not expired. */
+    boolean isRestored() {
+        return ColdPlaces.restoredUntilMs(entry) > System.currentTimeMillis();
+    }
+
     /** @param key in the bucket */
     public LifecycleEvaluation.Version forLifecycle(String key) {
         long since = entry.getReplacedAtMs() == 0 ? entry.getModifiedAtMs() : entry.getReplacedAtMs();
@@ -144,6 +150,15 @@ public record StoredObject(Entry entry) {
         attribute(REDIRECT).ifPresent(location -> context.header("x-amz-website-redirect-location", location));
         if (!storageClass().equals(STANDARD)) {
             context.header("x-amz-storage-class", storageClass());
+        }
+        if (isRestored()) {
+            context.header(
+                    "x-amz-restore",
+                    entry.getColdBytes() > 0
+                            ? "ongoing-request=\"true\""
+                            : "ongoing-request=\"false\", expiry-date=\""
+                                    + HttpDates.toHeader(Instant.ofEpochMilli(ColdPlaces.restoredUntilMs(entry)))
+                                    + "\"");
         }
         int tags = tags().size();
         if (tags > 0) {

@@ -162,8 +162,12 @@ class LifecycleTest {
                 S3ErrorCode.INVALID_ARGUMENT
             },
             {
-                rule("<Filter/>", "<Transition><Days>1</Days><StorageClass>GLACIER</StorageClass></Transition>"),
-                S3ErrorCode.NOT_IMPLEMENTED
+                rule("<Filter/>", "<Transition><Days>1</Days><StorageClass>STANDARD</StorageClass></Transition>"),
+                S3ErrorCode.INVALID_STORAGE_CLASS
+            },
+            {
+                rule("<Filter/>", "<Transition><StorageClass>GLACIER</StorageClass></Transition>"),
+                S3ErrorCode.MALFORMED_XML
             },
             {
                 rule("<Filter><Prefix>a</Prefix><ObjectSizeLessThan>1</ObjectSizeLessThan></Filter>", days),

@@ -38,7 +38,10 @@ final class GroupRemoval {
         if (snapshot.isComplete()) {
             for (GroupSnapshot group : snapshot.ledGroups()) {
                 ReplicaInfo leader = group.leader().orElseThrow();
-                boolean isUsed = isHome(group) || leader.getExtentOwners() > 0 || leader.getHasReleases();
+                boolean isUsed = isHome(group)
+                        || leader.getExtentOwners() > 0
+                        || leader.getHasReleases()
+                        || leader.getHasColdReleases();
                 if (plan.isObsolete(group.id()) && group.isClosed() && !isUsed) {
                     next(group, snapshot).ifPresent(steps::add);
                 }

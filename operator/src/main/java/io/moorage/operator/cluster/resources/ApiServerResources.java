@@ -183,7 +183,7 @@ public final class ApiServerResources {
 
     /**
      * What the API servers may do in Kubernetes, in their own namespace only: read StorageClusters, Volumes and
-     * StorageUsers, change Volumes and their own StorageCluster, and read the Secrets of the cluster's users and the
+     * StorageUsers, change Volumes and their own StorageCluster, and read the Secrets of the cluster's users and cold stores and the
      * ConfigMaps that spec.api.oidc names. They cannot create users: an attacker who controls an API server could
      * otherwise keep access by a user of their own.
      *

@@ -60,7 +60,7 @@ public record ClusterResources(List<HasMetadata> desired, List<HasMetadata> obso
      *
      * @param defaultImage image of clusters whose spec names none
      * @param nodes replicas of the StatefulSet. More than spec.nodes while nodes are drained
-     * @param userSecrets names of the StorageUsers' Secrets, which the API servers may read
+     * @param userSecrets names of the Secrets of StorageUsers and cold stores, which the API servers may read
      */
     public record ResourceInputs(
             String defaultImage, int nodes, Evictions evictions, Platform platform, List<String> userSecrets) {

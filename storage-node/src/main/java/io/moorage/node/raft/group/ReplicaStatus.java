@@ -111,7 +111,8 @@ public record ReplicaStatus(
                     .setDedicated(isDedicated)
                     .setWantedReplicas(wantedReplicas)
                     .setExtentOwners(owners.size())
-                    .setHasReleases(!reading.view().releases(1).isEmpty())
+                    .setHasReleases(reading.view().hasReleases(false))
+                    .setHasColdReleases(reading.view().hasReleases(true))
                     .setClosed(reading.view().isClosed())
                     .setStoreFormat(replica.store().format())
                     .addAllPredecessors(superseded);

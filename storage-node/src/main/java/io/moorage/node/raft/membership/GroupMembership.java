@@ -152,7 +152,11 @@ public final class GroupMembership {
                     + status.members().stream().map(Member::getNodeId).toList() + "; remove the others first");
         }
         ReplicaInfo info = status.info();
-        requireUnused(group, info.getVolumes() + info.getExtentOwners() + (info.getHasReleases() ? 1 : 0));
+        requireUnused(
+                group,
+                info.getVolumes()
+                        + info.getExtentOwners()
+                        + (info.getHasReleases() || info.getHasColdReleases() ? 1 : 0));
         // A volume could be created after the check, so it is repeated on the closed replica.
         stopped.stop(group, "the group is being removed");
         try {

@@ -1,6 +1,7 @@
 package io.moorage.node.store.command;
 
 import com.google.protobuf.ByteString;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
@@ -117,6 +118,7 @@ public final class CommandValidator {
             case GRANT_LEASE -> checkLease(command.getGrantLease());
             case EXPIRE_LEASES -> checkLimit(command.getExpireLeases().getLimit(), StoreLimits.MAX_EXPIRE_LEASES);
             case SUCCEED_GROUP -> checkGroupId(command.getSucceedGroup().getGroupId());
+            case NOTE_READS -> checkCount(command.getNoteReads().getIdHighCount(), StoreLimits.MAX_HELD_EXTENTS);
             case HOLD_EXTENTS -> checkHold(command.getHoldExtents());
             case RELEASE_EXTENTS -> {
                 ReleaseExtents release = command.getReleaseExtents();
@@ -142,6 +144,12 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
+        if (command.hasNoteReads()
+                || command.hasMoveExtents()
+                        && command.getMoveExtents().getExtentsList().stream()
+                                .anyMatch(moved -> ColdPlaces.isCold(moved.getTo()))) {
+            return ColdPlaces.FORMAT;
+        }
         if (command.hasStartClone()
                 || command.hasContinueClone()
                 || command.hasSetReplication()

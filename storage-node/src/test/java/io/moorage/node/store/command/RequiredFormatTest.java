@@ -2,14 +2,19 @@ package io.moorage.node.store.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ContinueClone;
 import io.moorage.protocol.v1.CopyAsOf;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.CreateVolume;
 import io.moorage.protocol.v1.Delete;
+import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.KvGet;
 import io.moorage.protocol.v1.KvOperation;
+import io.moorage.protocol.v1.MoveExtents;
+import io.moorage.protocol.v1.MovedExtent;
+import io.moorage.protocol.v1.NoteReads;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.Rename;
 import io.moorage.protocol.v1.RestoreState;
@@ -60,6 +65,17 @@ class RequiredFormatTest {
                         Command.newBuilder().setCreatePin(CreatePin.newBuilder().setAsOfVersion(1)),
                         Command.newBuilder().setRestoreState(RestoreState.getDefaultInstance())))
                 .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 5);
+    }
+
+    @Test
+    void coldStoresNeedFormat7() {
+        Extent.Builder cold = Extent.newBuilder().setGroupId(ColdPlaces.id("archive", "s3://cold"));
+        assertThat(Stream.of(
+                        Command.newBuilder().setNoteReads(NoteReads.getDefaultInstance()),
+                        Command.newBuilder()
+                                .setMoveExtents(MoveExtents.newBuilder()
+                                        .addExtents(MovedExtent.newBuilder().setTo(cold)))))
+                .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 7);
     }
 
     @Test

@@ -1,0 +1,82 @@
+package io.moorage.api.kubernetes;
+
+import com.google.protobuf.ByteString;
+import io.fabric8.kubernetes.api.model.Secret;
+import io.moorage.backup.repository.ColdTargets;
+import io.moorage.backup.repository.TargetLocation;
+import io.moorage.backup.repository.TargetLocation.Credential;
+import io.moorage.client.MoorageClient;
+import io.moorage.client.VolumeRef;
+import io.moorage.client.transfer.ReadReporter;
+import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.StorageCluster;
+import io.moorage.crds.TierTypes;
+import io.moorage.crds.TierTypes.ColdStore;
+import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.v1.Extent;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Connects a client to the cold stores that the StorageCluster names, and reports reads while there are any. Thread-safe. */
+final class KubernetesColdStores implements AutoCloseable {
+    private final KubernetesConnection kubernetes;
+    private final Supplier<Optional<StorageCluster>> cluster;
+    private final ReadReporter reads;
+
+    KubernetesColdStores(
+            KubernetesConnection kubernetes, Supplier<Optional<StorageCluster>> cluster, MoorageClient client) {
+        this.kubernetes = kubernetes;
+        this.cluster = cluster;
+        this.reads = new ReadReporter(client.calls());
+        client.coldTier().connect(new ColdTargets(this::find));
+        client.coldTier().onRead(this::report);
+    }
+
+    private void report(VolumeRef volume, List<Extent> extents) {
+        if (cluster.get()
+                .filter(known -> !known.getSpec().coldStores().isEmpty())
+                .isPresent()) {
+            reads.add(volume, extents);
+        }
+    }
+
+    private Optional<TargetLocation> find(ByteString id) throws IOException {
+        StorageCluster known = cluster.get()
+                .orElseThrow(() -> new IOException(
+                        "the Kubernetes API, which knows where it is, has not answered since this server started"));
+        for (ColdStore store : TierTypes.storesOf(known)) {
+            if (ColdPlaces.id(store.name(), store.url()).equals(id)) {
+                return Optional.of(new TargetLocation(
+                        store.url(),
+                        Optional.ofNullable(store.endpoint()),
+                        Optional.ofNullable(store.region()),
+                        credentials(store.credentialsSecretRef())));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Map<Credential, String> credentials(Reference reference) throws IOException {
+        if (reference == null) {
+            return Map.of();
+        }
+        Secret secret = kubernetes
+                .client()
+                .secrets()
+                .inNamespace(kubernetes.namespace())
+                .withName(reference.name())
+                .get();
+        if (secret == null) {
+            throw new IOException("Secret " + reference.name() + " does not exist; create it");
+        }
+        return TargetLocation.credentialsOf(secret.getData());
+    }
+
+    @Override
+    public void close() {
+        reads.close();
+    }
+}

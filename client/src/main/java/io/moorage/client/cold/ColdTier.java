@@ -1,0 +1,144 @@
+package io.moorage.client.cold;
+
+import com.google.protobuf.ByteString;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
+import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Extent;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+
+/**
+ * A client's access to the cold stores of its cluster. Thread-safe.
+ *
+ * <p>A store that hangs must not use up the threads that serve other data. So 16 reads run at a time, each with 2 MiB of memory, 64 more
+ * may wait, and a reader gives up a request after 20 s, whatever the timeouts of the SDK are.
+ */
+public final class ColdTier implements AutoCloseable {
+    private static final int MAX_READS = 16;
+    private static final int MAX_WAITING = 64;
+    private static final long TIMEOUT_SECONDS = 20;
+    private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
+
+    /** Finds cold stores. */
+    public interface Stores {
+        /** Returns the store of an id, which the caller does not close. */
+        ObjectStore find(ByteString id) throws IOException;
+    }
+
+    private final Semaphore reads = new Semaphore(MAX_READS, true);
+    private final ThreadPoolExecutor requests = new ThreadPoolExecutor(
+            MAX_READS, MAX_READS, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), DaemonThreads.named("cold-read"));
+
+    private volatile Stores stores = id -> {
+        throw new IOException("this program has no access to cold stores; read the file through an API server");
+    };
+
+    private volatile BiConsumer<VolumeRef, List<Extent>> readListener = (volume, extents) -> {};
+
+    public ColdTier() {
+        requests.allowCoreThreadTimeOut(true);
+    }
+
+    public void connect(Stores known) {
+        stores = known;
+    }
+
+    /** Returns the objects of a store, for background work. */
+    public ColdObjects objects(ByteString store) throws IOException {
+        return new ColdObjects(stores.find(store));
+    }
+
+    /** Sets the receiver of {@link #noteRead}. It must not block. */
+    public void onRead(BiConsumer<VolumeRef, List<Extent>> listener) {
+        readListener = listener;
+    }
+
+    /** Reports that extents were read, in either tier. */
+    public void noteRead(VolumeRef volume, List<Extent> extents) {
+        readListener.accept(volume, extents);
+    }
+
+    /**
+     * Writes a range of a cold extent to a stream.
+     *
+     * @throws MoorageException UNAVAILABLE if the store does not deliver good bytes; SLOW_DOWN
+     * @throws IOException only if {@code out} throws it
+     */
+    public void transfer(Extent range, OutputStream out) throws IOException {
+        int end = range.getOffset() + range.getLength();
+        try {
+            if (reads.getQueueLength() >= MAX_WAITING || !reads.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                throw MoorageException.retryable(
+                        ErrorCode.ERROR_CODE_SLOW_DOWN,
+                        "too many reads from cold stores are running; try again in a moment",
+                        RETRY_AFTER);
+            }
+            try {
+                for (int at = range.getOffset(); at < end; ) {
+                    ByteString bytes = request(range, at, end);
+                    bytes.newInput().transferTo(out);
+                    at += bytes.size();
+                }
+            } finally {
+                reads.release();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw unavailable("interrupted");
+        }
+    }
+
+    /**
+     * Reads the first cold byte of ranges that begin on the storage nodes. If the store is away, a download thus fails while its status can
+     * still say why.
+     */
+    public void checkReachable(List<Extent> ranges) throws IOException {
+        Optional<Extent> cold = ranges.stream().filter(ColdPlaces::isCold).findFirst();
+        if (cold.isPresent() && !ColdPlaces.isCold(ranges.get(0))) {
+            transfer(cold.get().toBuilder().setOffset(0).setLength(1).build(), OutputStream.nullOutputStream());
+        }
+    }
+
+    private ByteString request(Extent extent, int from, int to) throws InterruptedException {
+        FutureTask<ByteString> request =
+                new FutureTask<>(() -> objects(extent.getGroupId()).read(extent, from, to));
+        requests.execute(request);
+        try {
+            return request.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (ExecutionException e) {
+            throw unavailable(e.getCause().getMessage());
+        } catch (TimeoutException e) {
+            throw unavailable(
+                    "it did not answer within " + TIMEOUT_SECONDS + " s; see status.coldStores of the StorageCluster");
+        } finally {
+            request.cancel(true);
+            requests.remove(request);
+        }
+    }
+
+    private static MoorageException unavailable(String why) {
+        return MoorageException.retryable(
+                ErrorCode.ERROR_CODE_UNAVAILABLE,
+                "the data is in a cold store, and cannot be read: " + why,
+                RETRY_AFTER);
+    }
+
+    @Override
+    public void close() {
+        requests.shutdownNow();
+    }
+}

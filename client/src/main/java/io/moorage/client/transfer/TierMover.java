@@ -1,0 +1,185 @@
+package io.moorage.client.transfer;
+
+import com.google.protobuf.ByteString;
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.cold.ColdObjects;
+import io.moorage.client.rpc.ExtentCalls;
+import io.moorage.client.rpc.GroupCalls;
+import io.moorage.client.rpc.GroupDirectory;
+import io.moorage.client.rpc.NodeChannels;
+import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ExtentOwner;
+import io.moorage.protocol.v1.HoldExtents;
+import io.moorage.protocol.v1.MoveExtents;
+import io.moorage.protocol.v1.MovedExtent;
+import io.moorage.protocol.v1.StoredExtent;
+import io.moorage.protocol.v1.Volume;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * Moves single extents between storage nodes and cold stores while their volumes are in use. Both directions make a copy under a new id,
+ * verify it against the extent's CRC32C, and only then change the place with {@link MoveExtents}; the outbox frees the former copy. The
+ * process may end at any point: audits delete copies that nothing refers to. Thread-safe; a call takes about 20 MiB of memory.
+ */
+public final class TierMover {
+    private static final int CHUNK_BYTES = 512 << 10;
+    private static final Duration STALL = Duration.ofSeconds(10);
+
+    /** Recalled data must not take the last space from new data. */
+    private static final int MIN_FREE_PERCENT = 10;
+
+    private final NodeChannels channels;
+    private final GroupDirectory directory;
+    private final GroupCalls calls;
+
+    public TierMover(NodeChannels channels, GroupDirectory directory, GroupCalls calls) {
+        this.channels = channels;
+        this.directory = directory;
+        this.calls = calls;
+    }
+
+    /**
+     * Moves an extent from the storage nodes to a cold store.
+     *
+     * @param listedAtMs clock of the node that listed the extent
+     * @throws IOException if the cold store fails
+     */
+    public void offload(GroupId home, Volume volume, StoredExtent extent, ByteString store, long listedAtMs)
+            throws IOException {
+        ColdObjects objects = channels.coldTier().objects(store);
+        Extent copy = extent.getExtent().toBuilder()
+                .setGroupId(store)
+                .setOwnerId(volume.getOwnerId())
+                .setIdLow(ColdObjects.newIdLow(listedAtMs))
+                .build();
+        VolumeRef ref = new VolumeRef(volume.getSpec().getName(), home, volume.getId(), Consistency.CONSISTENCY_QUORUM);
+        int length = copy.getStoredLength();
+        Entry whole =
+                Entry.newBuilder().setSize(length).addExtents(located(extent)).build();
+        ContentReader reader =
+                new ContentReader(ref, whole, Optional.empty(), directory, channels, Optional::empty, () -> {});
+        try {
+            for (int at = 0; at < length; at += ColdObjects.PART_BYTES) {
+                int bytes = Math.min(ColdObjects.PART_BYTES, length - at);
+                ByteString.Output part = ByteString.newOutput(bytes);
+                reader.transferTo(at, bytes, part);
+                objects.write(copy, at, part.toByteString());
+            }
+            objects.verify(copy);
+        } catch (IOException | MoorageException e) {
+            discard(objects, copy, e);
+            throw e;
+        }
+        try {
+            calls.submit(home, swap(volume, extent, copy, listedAtMs), CallOptions.DEFAULT);
+        } catch (MoorageException e) {
+            // No audit looks at the objects of a deleted volume. After other failures the command may still be applied.
+            if (e.code() == ErrorCode.ERROR_CODE_VOLUME_NOT_FOUND) {
+                discard(objects, copy, e);
+            }
+            throw e;
+        }
+    }
+
+    private static void discard(ColdObjects objects, Extent copy, Exception cause) {
+        try {
+            objects.delete(copy);
+        } catch (IOException e) {
+            cause.addSuppressed(e);
+        }
+    }
+
+    /**
+     * Moves an extent from its cold store to the group with the most free space.
+     *
+     * @throws IOException if the cold store fails
+     * @throws MoorageException DISK_FULL if no group has room
+     */
+    public void recall(GroupId home, Volume volume, StoredExtent extent, long listedAtMs) throws IOException {
+        Extent source = located(extent);
+        ColdObjects objects = channels.coldTier().objects(source.getGroupId());
+        GroupSnapshot to = chooseGroup(home, volume);
+        ExtentOwner owner = ExtentCalls.ownerOf(home, volume);
+        int length = source.getStoredLength();
+        ExtentPlacement.Place place = new ExtentPlacement.Place(
+                new VolumeRef(owner.getVolumeName(), to.id(), owner.getId(), Consistency.CONSISTENCY_QUORUM),
+                Optional.of(owner),
+                length);
+        GroupDirectory.Route route = new GroupDirectory.Route(to.members(), to.leaderId());
+        try (ExtentUpload upload =
+                new ExtentUpload(place, route, channels, length, STALL, CallOptions.DEFAULT.deadline())) {
+            upload.openCopyOf(source);
+            for (int at = 0; at < length; ) {
+                InputStream bytes = objects.read(source, at, length).newInput();
+                while (bytes.available() > 0) {
+                    byte[] chunk = bytes.readNBytes(CHUNK_BYTES);
+                    at += chunk.length;
+                    upload.write(chunk, chunk.length, length - at);
+                }
+            }
+            upload.end();
+            upload.awaitDurable();
+            Extent copy = upload.extents().get(0);
+            if (copy.getCrc32C() != source.getCrc32C()) {
+                throw new IOException(ColdObjects.directory(source) + " does not have the checksum of its extent");
+            }
+            upload.committed();
+            HoldExtents.Builder hold = HoldExtents.newBuilder()
+                    .setOwner(owner)
+                    .addExtents(copy.toBuilder().clearGroupId().clearLength());
+            calls.submit(to.id(), Command.newBuilder().setHoldExtents(hold).build(), CallOptions.DEFAULT);
+            calls.submit(home, swap(volume, extent, copy, listedAtMs), CallOptions.DEFAULT);
+        }
+    }
+
+    private GroupSnapshot chooseGroup(GroupId homeId, Volume volume) {
+        ClusterSnapshot cluster = directory.recentSnapshot();
+        GroupSnapshot home = cluster.group(homeId)
+                .orElseThrow(() -> new MoorageException(
+                        ErrorCode.ERROR_CODE_UNAVAILABLE, "no node that answers holds group " + homeId));
+        int replicas = home.replicasOf(volume);
+        return cluster.ledGroups().stream()
+                .filter(group -> group.canStoreFor(home, replicas) || group.id().equals(homeId))
+                .filter(group -> group.freePercent() >= MIN_FREE_PERCENT && !group.hasFullMember())
+                .max(Comparator.<GroupSnapshot, Boolean>comparing(group -> group.canStoreFor(home, replicas))
+                        .thenComparingInt(GroupSnapshot::freePercent))
+                .orElseThrow(() -> new MoorageException(
+                        ErrorCode.ERROR_CODE_DISK_FULL,
+                        "cannot recall data: no group with a leader has " + MIN_FREE_PERCENT
+                                + "% of its disks free; enlarge them or add nodes"));
+    }
+
+    /** Returns the command that replaces an extent's place by a copy, if the extent is still there. @param copy group_id and id */
+    public static Command swap(Volume volume, StoredExtent extent, Extent copy, long listedAtMs) {
+        MovedExtent.Builder moved = MovedExtent.newBuilder()
+                .setExtent(ExtentCalls.id(extent.getExtent()))
+                .setFrom(extent.getPlace())
+                .setTo(ExtentCalls.id(copy).toBuilder()
+                        .setGroupId(copy.getGroupId())
+                        .setOwnerId(volume.getOwnerId()));
+        return Command.newBuilder()
+                .setVolumeId(volume.getId())
+                .setMoveExtents(MoveExtents.newBuilder().addExtents(moved).setListedAtMs(listedAtMs))
+                .build();
+    }
+
+    private static Extent located(StoredExtent extent) {
+        return extent.getExtent().toBuilder()
+                .setLength(extent.getExtent().getStoredLength())
+                .mergeFrom(extent.getPlace())
+                .build();
+    }
+}

@@ -1,0 +1,63 @@
+package io.moorage.node.store;
+
+import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueReader;
+import io.moorage.node.kv.KeyValueReader.Cursor;
+import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.NoteReads;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * When clients last read extents, for {@link TierPlan}. The time is in the family DATA under the key of the {@link ExtentRecord}, which is
+ * free there because the extent is not inline. A read through a clone counts for the lender.
+ */
+final class ReadTimes {
+    private ReadTimes() {}
+
+    static void note(ApplyContext context, VolumeState volume, NoteReads reads) {
+        byte[] now = ByteBuffer.allocate(Long.BYTES).putLong(context.timeMs).array();
+        List<byte[]> keys = new ArrayList<>();
+        for (long high : reads.getIdHighList()) {
+            try (Cursor own = records(context, volume.id, high)) {
+                for (; own.valid(); own.next()) {
+                    keys.add(own.key());
+                }
+            }
+            if (volume.borrowedExtents > 0) {
+                try (Cursor loans = records(context, Keys.borrower(volume.id), high)) {
+                    for (; loans.valid(); loans.next()) {
+                        long lender = BorrowedExtents.Loan.parse(loans.value()).lender();
+                        keys.add(Keys.extent(
+                                lender, high, ByteBuffer.wrap(loans.key()).getLong(16)));
+                    }
+                }
+            }
+        }
+        keys.forEach(key -> context.transaction.put(Family.DATA, key, now));
+    }
+
+    /** Omits inline extents: a time would overwrite their bytes. */
+    private static Cursor records(ApplyContext context, long volume, long high) {
+        return context.transaction.range(
+                Family.REFS,
+                Keys.extent(volume, high, StoreLimits.INLINE_IDS),
+                Keys.after(Keys.extent(volume, high, -1)));
+    }
+
+    /** @param key of an {@link ExtentRecord} that is being deleted */
+    static void forget(ApplyContext context, byte[] key) {
+        if (context.format() >= ColdPlaces.FORMAT && context.transaction.get(Family.DATA, key) != null) {
+            context.transaction.delete(Family.DATA, key);
+        }
+    }
+
+    /** Whether a client may have read an extent after a time. */
+    static boolean wasReadAfter(KeyValueReader reader, long volume, Extent extent, long timeMs) {
+        byte[] value = reader.get(Family.DATA, Keys.extent(volume, extent.getIdHigh(), extent.getIdLow()));
+        return value != null && ByteBuffer.wrap(value).getLong() + ColdPlaces.READ_TIME_PRECISION.toMillis() > timeMs;
+    }
+}
