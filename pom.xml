@@ -45,6 +45,7 @@
     <google-api-client.version>2.9.2</google-api-client.version>
     <google-auth.version>1.57.0</google-auth.version>
     <google-storage.version>v1-rev20260524-2.0.0</google-storage.version>
+    <lz4.version>1.13.0</lz4.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <bucket4j.version>8.19.0</bucket4j.version>
@@ -376,6 +377,11 @@
         <groupId>com.google.api-client</groupId>
         <artifactId>google-api-client</artifactId>
         <version>${google-api-client.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

@@ -1,6 +1,5 @@
 package io.moorage.it.s3;
 
-import io.moorage.client.cold.ColdTier;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,8 +13,10 @@ import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cold.ColdObjects;
+import io.moorage.client.cold.ColdTier;
 import io.moorage.client.cold.ObjectStore;
 import io.moorage.client.placement.ColdReleases;
+import io.moorage.client.placement.FormRewrite;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
@@ -30,15 +31,19 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.tiering.ColdTierTasks;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ConfirmReleases;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.MoveExtents;
 import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.StoredExtent;
+import io.moorage.protocol.v1.Volume;
 import io.moorage.testkit.DocumentedMetrics;
+import io.moorage.testkit.TestControlPlane;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -50,15 +55,19 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.LifecycleRule;
@@ -174,14 +183,19 @@ class ColdTierTest {
     @Test
     void dataStaysIfTheStoreDoesNotReturnWhatItGot() throws Exception {
         ColdTier.Stores stores = new RepositoryAccess(S3Fixture.kubernetes(), false).coldStores(cluster);
-ObjectStore real = stores.find(storeId());
-        operator.coldTier().connect(id -> !id.equals(storeId()) ? stores.find(id) : (ObjectStore) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {ObjectStore.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("write")) {
-                        ((byte[]) arguments[1])[SIZE] ^= 1;
-                    }
-                    return method.invoke(real, arguments);
-                }));
+        ObjectStore real = stores.find(storeId());
+        operator.coldTier()
+                .connect(id -> !id.equals(storeId())
+                        ? stores.find(id)
+                        : (ObjectStore) Proxy.newProxyInstance(
+                                getClass().getClassLoader(),
+                                new Class<?>[] {ObjectStore.class},
+                                (proxy, method, arguments) -> {
+                                    if (method.getName().equals("write")) {
+                                        ((byte[]) arguments[1])[SIZE] ^= 1;
+                                    }
+                                    return method.invoke(real, arguments);
+                                }));
         put("a", SIZE, "GLACIER");
         passUntil(() -> status().problem() != null);
         assertThat(status().problem()).contains("is damaged");
@@ -311,6 +325,67 @@ ObjectStore real = stores.find(storeId());
         assertThat(s3.headObject(request -> request.bucket(name).key("a")).restore())
                 .startsWith("ongoing-request=\"false\", expiry-date=");
         assertThat(restore()).isEqualTo(200);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"CODEC_LZ4, 0, false", "CODEC_NONE, 1, false", "CODEC_ZSTD, 1, true"})
+    void everyFormIsOffloadedAndOnlyANewKeyFetchesIt(Codec codec, int keyGeneration, boolean deduplicate)
+            throws Exception {
+        FormPolicy.Builder form = FormPolicy.newBuilder()
+                .setCodec(codec)
+                .setLevel(1)
+                .setKeyGeneration(keyGeneration)
+                .setDeduplicate(deduplicate)
+                .setChunkKey(ByteString.copyFromUtf8(name));
+        rewrite(form);
+        String text = new Random(1)
+                .longs(20_000)
+                .mapToObj(number -> "confidential " + number)
+                .collect(Collectors.joining());
+        for (String key : List.of("a", "twin")) {
+            s3.putObject(
+                    request -> request.bucket(name).key(key).storageClass("GLACIER"), RequestBody.fromString(text));
+        }
+        passUntil(() -> coldBytes("a") + coldBytes("twin") == 2L * text.length());
+        assertThat(s3.getObjectAsBytes(
+                                request -> request.bucket(remote).key(objects().get(0)))
+                        .asByteArray())
+                .asString(StandardCharsets.ISO_8859_1)
+                .matches(stored -> stored.contains("confidential") == (keyGeneration == 0));
+
+        rewrite(form.setCodec(Codec.CODEC_ZSTD).setLevel(2).setDeduplicate(true));
+        assertThat(coldBytes("a")).isEqualTo(text.length());
+        assertThat(read(volume, "twin", CallOptions.DEFAULT))
+                .asString(StandardCharsets.UTF_8)
+                .isEqualTo(text);
+        List<String> former = objects();
+        rewrite(form.setKeyGeneration(2));
+        assertThat(coldBytes("a")).isZero();
+        passUntil(() -> coldBytes("a") == text.length() && Collections.disjoint(objects(), former));
+
+        assertThat(s3.getObjectAsBytes(request -> request.bucket(name).key("a").range("bytes=200000-399999"))
+                        .asUtf8String())
+                .isEqualTo(text.substring(200_000, 400_000));
+        setTiering(null);
+        passUntil(() -> objects().isEmpty());
+        assertThat(get("twin").body()).isEqualTo(text);
+        assertThat(volume.check(false).references().getFaultsList()).isEmpty();
+    }
+
+    private void rewrite(FormPolicy.Builder form) throws Exception {
+        TestControlPlane.changeSettings(operator, name, spec -> spec.setForm(form));
+        FormRewrite rewrite = operator.rewrite(volume.volume().group(), state());
+        while (!rewrite.isDone()) {
+            rewrite.step(new ClusterSnapshot(operator.admin().describe(PATIENCE)));
+        }
+        assertThat(state().getOutdatedExtents()).isZero();
+    }
+
+    private Volume state() {
+        return operator.volumes(volume.volume().group(), CallOptions.DEFAULT).stream()
+                .filter(each -> each.getId() == volume.volume().id())
+                .findFirst()
+                .orElseThrow();
     }
 
     private int restore() {

@@ -14,7 +14,6 @@ import io.moorage.client.rpc.NodeChannels;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
-import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentOwner;
@@ -27,6 +26,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -67,15 +67,12 @@ public final class TierMover {
                 .build();
         VolumeRef ref = new VolumeRef(volume.getSpec().getName(), home, volume.getId(), Consistency.CONSISTENCY_QUORUM);
         int length = copy.getStoredLength();
-        Entry whole =
-                Entry.newBuilder().setSize(length).addExtents(located(extent)).build();
-        ContentReader reader =
-                new ContentReader(ref, whole, Optional.empty(), directory, channels, Optional::empty, () -> {});
+        StoredReader reader = new StoredReader(ref, 0, directory, channels);
         try {
             for (int at = 0; at < length; at += ColdObjects.PART_BYTES) {
                 int bytes = Math.min(ColdObjects.PART_BYTES, length - at);
                 ByteString.Output part = ByteString.newOutput(bytes);
-                reader.transferTo(at, bytes, part);
+                reader.read(List.of(ExtentRanges.part(located(extent), at, bytes)), part);
                 objects.write(copy, at, part.toByteString());
             }
             objects.verify(copy);
@@ -119,20 +116,19 @@ public final class TierMover {
                 Optional.of(owner),
                 length);
         GroupDirectory.Route route = new GroupDirectory.Route(to.members(), to.leaderId());
-        try (ExtentUpload upload =
-                new ExtentUpload(place, route, channels, length, STALL, CallOptions.DEFAULT.deadline())) {
-            upload.openCopyOf(source);
+        try (ExtentUpload upload = new ExtentUpload(place, route, channels, STALL, CallOptions.DEFAULT.deadline())) {
+            upload.begin(source.getIdHigh(), length);
             for (int at = 0; at < length; ) {
                 InputStream bytes = objects.read(source, at, length).newInput();
                 while (bytes.available() > 0) {
                     byte[] chunk = bytes.readNBytes(CHUNK_BYTES);
                     at += chunk.length;
-                    upload.write(chunk, chunk.length, length - at);
+                    upload.write(chunk, 0, chunk.length, at == length);
                 }
             }
             upload.end();
             upload.awaitDurable();
-            Extent copy = upload.extents().get(0);
+            Extent copy = upload.last();
             if (copy.getCrc32C() != source.getCrc32C()) {
                 throw new IOException(ColdObjects.directory(source) + " does not have the checksum of its extent");
             }

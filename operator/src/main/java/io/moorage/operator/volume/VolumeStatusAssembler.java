@@ -57,6 +57,8 @@ final class VolumeStatusAssembler {
         if (assessment.volume().isPresent()) {
             VolumeUsage usage = assessment.volume().get().getUsage();
             long coldBytes = ColdPlaces.coldBytes(assessment.volume().get());
+            long outdated = assessment.volume().get().getOutdatedExtents();
+            status.outdatedExtents(outdated == 0 ? null : outdated);
             status.volumeId(assessment.volume().get().getId())
                     .entries(usage.getEntries())
                     .logicalBytes(usage.getLogicalBytes())
@@ -124,6 +126,7 @@ final class VolumeStatusAssembler {
                 || !Objects.equals(previous.entries(), now.entries())
                 || !Objects.equals(previous.logicalBytes(), now.logicalBytes())
                 || !Objects.equals(previous.coldBytes(), now.coldBytes())
+                || !Objects.equals(previous.outdatedExtents(), now.outdatedExtents())
                 || !Objects.equals(previous.usedBytes(), now.usedBytes())) {
             return true;
         }
@@ -149,6 +152,7 @@ final class VolumeStatusAssembler {
                 .coldBytes(null)
                 .usedBytes(null)
                 .used(null)
+                .outdatedExtents(null)
                 .replicas(status.replicas().stream()
                         .map(replica -> GroupMemberBuilder.builder(replica)
                                 .lag(null)

@@ -391,6 +391,12 @@ public final class StoreView implements AutoCloseable {
                 if (record.place() != null) {
                     extent.setPlace(record.place());
                 }
+                if (record.hasForm()) {
+                    extent.getPlainBuilder()
+                            .setStoredLength(record.plainLength())
+                            .setCrc32C(record.plainCrc32c())
+                            .setForm(record.form());
+                }
                 page.addExtents(extent);
             }
         }
@@ -416,7 +422,8 @@ public final class StoreView implements AutoCloseable {
         ListExtentsResponse page = extents(
                         request.getVolumeId(), request.hasAfter() ? request.getAfter() : null, TierPlan.MAX_EXTENTS)
                 .build();
-        return new TierPlan(view, request.getVolumeId(), request.getPolicy(), nowMs).run(page, volumes());
+        Volume volume = volume(request.getVolumeId()).orElseThrow(() -> Volumes.notFound(request.getVolumeId()));
+        return new TierPlan(view, volume, request.getPolicy(), nowMs).run(page, volumes());
     }
 
     /** Returns an entry without its extents, but with {@code cold_bytes}. Looks extents up only if some may be cold. */

@@ -31,7 +31,7 @@ import java.util.UUID;
  * nothing moves back and forth. One plan covers a bounded range of extents, and reads all entries for it.
  */
 final class TierPlan {
-    /** About 20 MB of memory. */
+    /** About 30 MB of memory. */
     static final int MAX_EXTENTS = 50_000;
 
     /** Fits into one gRPC message. */
@@ -53,12 +53,12 @@ final class TierPlan {
     }
 
     private final KeyValueReader reader;
-    private final long volume;
+    private final Volume volume;
     private final TierPolicy policy;
     private final long nowMs;
     private final Map<UUID, Vote> votes = new HashMap<>();
 
-    TierPlan(KeyValueReader reader, long volume, TierPolicy policy, long nowMs) {
+    TierPlan(KeyValueReader reader, Volume volume, TierPolicy policy, long nowMs) {
         this.reader = reader;
         this.volume = volume;
         this.policy = policy;
@@ -71,7 +71,7 @@ final class TierPlan {
         if (policy.hasRule() && !votes.isEmpty()) {
             Lenders lenders = new Lenders(volumes);
             for (Volume user : volumes) {
-                if (lenders.withLenders(user.getId()).stream().anyMatch(each -> each.getId() == volume)) {
+                if (lenders.withLenders(user.getId()).stream().anyMatch(each -> each.getId() == volume.getId())) {
                     List.of(Family.HEAD, Family.VERSIONS, Family.HISTORY)
                             .forEach(family -> collectVotes(user.getId(), family));
                 }
@@ -82,10 +82,10 @@ final class TierPlan {
         for (StoredExtent extent : page.getExtentsList()) {
             if (ColdPlaces.isCold(extent.getPlace())
                     && sampled.add(extent.getPlace().getGroupId())) {
-                plan.addSamples(extent);
+                plan.addSamples(extent.toBuilder().clearPlain());
             }
             if (isInWrongTier(extent)) {
-                plan.addMoves(extent);
+                plan.addMoves(extent.toBuilder().clearPlain());
             }
             plan.setNext(extent.getExtent());
             if (plan.getMovesCount() == MAX_MOVES) {
@@ -141,13 +141,17 @@ final class TierPlan {
                     || !policy.getAllowedStoresList().contains(extent.getPlace().getGroupId())
                     || wasReadLately(extent);
         }
-        return policy.getMayOffload() && (vote == Vote.COLD || vote == Vote.FORMERLY_COLD) && !wasReadLately(extent);
+        // An outdated extent is rewritten first, so that no plain bytes leave a volume that is being encrypted.
+        return policy.getMayOffload()
+                && extent.getPlain().getForm().getRevision() == volume.getFormRevision()
+                && (vote == Vote.COLD || vote == Vote.FORMERLY_COLD)
+                && !wasReadLately(extent);
     }
 
     private boolean wasReadLately(StoredExtent extent) {
         long afterMs = policy.getRule().getAfterMs();
         return ReadTimes.wasReadAfter(
-                reader, volume, extent.getExtent(), nowMs - (afterMs > 0 ? afterMs : DEFAULT_STAY.toMillis()));
+                reader, volume.getId(), extent.getExtent(), nowMs - (afterMs > 0 ? afterMs : DEFAULT_STAY.toMillis()));
     }
 
     private static UUID id(Extent extent) {

@@ -14,6 +14,7 @@ import io.moorage.protocol.v1.Copy;
 import io.moorage.protocol.v1.Delete;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentList;
+import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.MoveExtents;
 import io.moorage.protocol.v1.MovedExtent;
@@ -69,6 +70,13 @@ class TierPlanTest {
         policy.clearRule().setMayOffload(false);
         assertThat(settle()).containsExactly(1L, 4L);
         policy.clear();
+        assertThat(settle()).isEmpty();
+    }
+
+    @Test
+    void extentThatAwaitsEncryptionStays() {
+        volume.configure(VolumeSpec.newBuilder().setForm(FormPolicy.newBuilder().setKeyGeneration(1)));
+        nowMs += DAY;
         assertThat(settle()).isEmpty();
     }
 
