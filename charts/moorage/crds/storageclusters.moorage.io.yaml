@@ -2741,7 +2741,7 @@ spec:
                 items:
                   properties:
                     credentialsSecretRef:
-                      description: "Secret with the same entries as for the repository of a Backup. The operator and the API servers read it. Not needed for a directory, or for gs:// with workload identity."
+                      description: "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or for gs:// with workload identity."
                       properties:
                         name:
                           description: Name of the resource. It is in the same namespace.
@@ -5721,7 +5721,7 @@ spec:
                       description: The store as spec.coldStores last had it.
                       properties:
                         credentialsSecretRef:
-                          description: "Secret with the same entries as for the repository of a Backup. The operator and the API servers read it. Not needed for a directory, or for gs:// with workload identity."
+                          description: "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or for gs:// with workload identity."
                           properties:
                             name:
                               description: Name of the resource. It is in the same namespace.
@@ -8823,7 +8823,7 @@ spec:
                 items:
                   properties:
                     credentialsSecretRef:
-                      description: "Secret with the same entries as for the repository of a Backup. The operator and the API servers read it. Not needed for a directory, or for gs:// with workload identity."
+                      description: "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or for gs:// with workload identity."
                       properties:
                         name:
                           description: Name of the resource. It is in the same namespace.
@@ -11803,7 +11803,7 @@ spec:
                       description: The store as spec.coldStores last had it.
                       properties:
                         credentialsSecretRef:
-                          description: "Secret with the same entries as for the repository of a Backup. The operator and the API servers read it. Not needed for a directory, or for gs:// with workload identity."
+                          description: "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or for gs:// with workload identity."
                           properties:
                             name:
                               description: Name of the resource. It is in the same namespace.

@@ -754,7 +754,7 @@ spec:
                     pattern: "^[A-Za-z0-9_+/-]+$"
                     type: string
                   whenFreeBelowPercent:
-                    description: "Offloads only while a disk with data of the volume has less free space than this. If omitted, at any free space. From 1 to 100."
+                    description: "Offloads only while a disk with data of the volume has less free space than this. Reads recall nothing then. If omitted, at any free space. From 1 to 100."
                     maximum: 100
                     minimum: 1
                     type: integer
@@ -1710,7 +1710,7 @@ spec:
                     pattern: "^[A-Za-z0-9_+/-]+$"
                     type: string
                   whenFreeBelowPercent:
-                    description: "Offloads only while a disk with data of the volume has less free space than this. If omitted, at any free space. From 1 to 100."
+                    description: "Offloads only while a disk with data of the volume has less free space than this. Reads recall nothing then. If omitted, at any free space. From 1 to 100."
                     maximum: 100
                     minimum: 1
                     type: integer

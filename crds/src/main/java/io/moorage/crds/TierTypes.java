@@ -61,7 +61,7 @@ public final class TierTypes {
             String region,
 
             @JsonPropertyDescription(
-                    "Secret with the same entries as for the repository of a Backup. The operator and the API servers read it. Not needed for a directory, or for gs:// with workload identity.")
+                    "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or for gs:// with workload identity.")
             Reference credentialsSecretRef) {}
 
     /** Observed state of a cold store. */
@@ -112,7 +112,7 @@ public final class TierTypes {
             List<@Size(max = 1024) String> prefixes,
 
             @JsonPropertyDescription(
-                    "Offloads only while a disk with data of the volume has less free space than this. If omitted, at any free space.")
+                    "Offloads only while a disk with data of the volume has less free space than this. Reads recall nothing then. If omitted, at any free space.")
             @Min(1)
             @Max(100)
             Integer whenFreeBelowPercent,

@@ -200,7 +200,10 @@ public final class RequestPipeline {
         }
         context.res().resetBuffer();
         // Set by the handler for the content that it could not send after all.
-        context.res().setHeader("Content-Length", null);
+        for (String header :
+                List.of("Content-Length", "Content-Range", "Content-Encoding", "Cache-Control", "Expires")) {
+            context.res().setHeader(header, null);
+        }
         error.write(context, exchange.requestId());
     }
 

@@ -88,9 +88,7 @@ public record TargetLocation(
             if (url.startsWith("file:///") && !path.isEmpty()) {
                 return new DirectoryTarget(Path.of(uri.getPath()));
             }
-            boolean hasOnlyHmacKey = credentials.containsKey(Credential.ACCESS_KEY_ID)
-                    && !credentials.containsKey(Credential.SERVICE_ACCOUNT_KEY);
-            if (url.matches("gs://[^/].*") && !hasOnlyHmacKey) {
+            if (url.matches("gs://[^/].*") && !credentials.containsKey(Credential.ACCESS_KEY_ID)) {
                 return new GoogleTarget(this, uri.getAuthority(), prefix);
             }
             if (url.matches("(s3|gs)://[^/].*")) {

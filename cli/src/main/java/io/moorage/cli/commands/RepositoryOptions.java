@@ -97,7 +97,9 @@ final class RepositoryOptions {
         Map<Credential, String> values = new EnumMap<>(Credential.class);
         for (Credential credential : Credential.values()) {
             Optional<String> value = session.variable(credential.variable());
-            if (value.isPresent() && credential.appliesTo(url)) {
+            boolean isUnused =
+                    credential == Credential.SERVICE_ACCOUNT_KEY && values.containsKey(Credential.ACCESS_KEY_ID);
+            if (value.isPresent() && credential.appliesTo(url) && !isUnused) {
                 values.put(
                         credential,
                         credential == Credential.CA_CERTIFICATES || credential == Credential.SERVICE_ACCOUNT_KEY
@@ -106,6 +108,10 @@ final class RepositoryOptions {
                                 : value.get());
             }
         }
+        // Other files, such as the personal login of gcloud, must not be copied into a Secret.
+        values.computeIfPresent(
+                Credential.SERVICE_ACCOUNT_KEY,
+                (credential, json) -> json.contains("\"service_account\"") ? json : null);
         return values;
     }
 

@@ -15,8 +15,11 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cold.ColdObjects;
 import io.moorage.client.cold.ColdTier;
 import io.moorage.client.cold.ObjectStore;
+import io.moorage.client.placement.ColdAudit;
 import io.moorage.client.placement.ColdReleases;
 import io.moorage.client.placement.FormRewrite;
+import io.moorage.client.rpc.ExtentCalls;
+import io.moorage.client.transfer.TierMover;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
@@ -30,6 +33,7 @@ import io.moorage.operator.backup.RepositoryAccess;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.tiering.ColdTierTasks;
 import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Command;
@@ -37,6 +41,7 @@ import io.moorage.protocol.v1.ConfirmReleases;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.FormPolicy;
+import io.moorage.protocol.v1.HoldExtents;
 import io.moorage.protocol.v1.MoveExtents;
 import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.Result;
@@ -159,7 +164,7 @@ class ColdTierTest {
         s3.deleteObject(request -> request.bucket(remote).key(objects().get(0)));
         HttpResponse<String> refused = get("secret-name");
         assertThat(refused.statusCode()).as("although its first bytes are hot").isEqualTo(503);
-        assertThat(refused.body()).contains("cold store", "is missing");
+        assertThat(refused.body()).contains("cold store").doesNotContain(remote);
         assertThat(get("hot").statusCode()).isEqualTo(200);
         assertThat(volume.check(false).coldFaults()).singleElement().asString().contains("lacks objects");
         passUntil(() -> status().problem() != null);
@@ -171,7 +176,7 @@ class ColdTierTest {
         byte[] content = put("a", SIZE, "GLACIER");
         passUntil(() -> coldBytes("a") == SIZE);
         flipRemoteByte();
-        assertThat(get("a").body()).contains("is damaged");
+        assertThat(get("a").statusCode()).isEqualTo(503);
         setTiering(null);
         passUntil(() -> status().problem() != null);
         assertThat(coldBytes("a")).isEqualTo(SIZE);
@@ -248,11 +253,42 @@ class ColdTierTest {
     }
 
     @Test
+    void oldCopyOfAColdExtentIsReleasedOnlyIfTheObjectIsGood() throws Exception {
+        byte[] content = put("a", SIZE, "GLACIER");
+        GroupId home = volume.volume().group();
+        Volume state = state();
+        StoredExtent extent = extent();
+        Extent old = extent.getExtent().toBuilder()
+                .setGroupId(storeId())
+                .setOwnerId(state.getOwnerId())
+                .setIdLow(ColdObjects.newIdLow(1000))
+                .build();
+        operator.coldTier().objects(storeId()).write(old, 0, ByteString.copyFrom(content));
+        submit(TierMover.swap(state, extent, old, System.currentTimeMillis()).toBuilder());
+        submit(Command.newBuilder()
+                .setHoldExtents(HoldExtents.newBuilder()
+                        .setOwner(ExtentCalls.ownerOf(home, state))
+                        .setReferenced(true)
+                        .addExtents(extent.getExtent())));
+        for (int copies : new int[] {1, 0}) {
+            flipRemoteByte();
+            new ColdAudit(operator.extents(), operator.calls(), snapshot(), home, state, true)
+                    .run(operator.coldTier(), storeId());
+            assertThat(operator.extents()
+                            .list(home, state.getOwnerId(), null, 10, 0)
+                            .getExtentsList())
+                    .hasSize(copies);
+        }
+    }
+
+    @Test
     void auditFindsExtentsWhoseMoveARecoveredGroupForgot() throws Exception {
         byte[] content = put("a", SIZE, "GLACIER");
         passUntil(() -> coldBytes("a") == SIZE);
         Extent cold = extent().getPlace();
         misplace(volume.volume().group().toBytes());
+        passUntil(() -> extent().getPlace().equals(cold));
+        misplace(storeId());
         passUntil(() -> extent().getPlace().equals(cold));
 
         setTiering(null);
@@ -274,7 +310,7 @@ class ColdTierTest {
                                         .setFrom(extent.getPlace())
                                         .setTo(extent.getPlace().toBuilder()
                                                 .setGroupId(place)
-                                                .setIdLow(-1)))))
+                                                .setIdLow(now.toEpochMilli())))))
                 .getVersion();
         submit(Command.newBuilder()
                 .setConfirmReleases(ConfirmReleases.newBuilder()
@@ -363,6 +399,8 @@ class ColdTierTest {
         assertThat(coldBytes("a")).isZero();
         passUntil(() -> coldBytes("a") == text.length() && Collections.disjoint(objects(), former));
 
+        s3.putObject(request -> request.bucket(name).key("new"), RequestBody.fromString(text));
+        assertThat(coldBytes("new")).as("new files use no cold chunks").isZero();
         assertThat(s3.getObjectAsBytes(request -> request.bucket(name).key("a").range("bytes=200000-399999"))
                         .asUtf8String())
                 .isEqualTo(text.substring(200_000, 400_000));
@@ -376,7 +414,7 @@ class ColdTierTest {
         TestControlPlane.changeSettings(operator, name, spec -> spec.setForm(form));
         FormRewrite rewrite = operator.rewrite(volume.volume().group(), state());
         while (!rewrite.isDone()) {
-            rewrite.step(new ClusterSnapshot(operator.admin().describe(PATIENCE)));
+            rewrite.step();
         }
         assertThat(state().getOutdatedExtents()).isZero();
     }
@@ -413,10 +451,13 @@ class ColdTierTest {
                         .build());
     }
 
+    private ClusterSnapshot snapshot() {
+        return new ClusterSnapshot(operator.admin().describe(PATIENCE));
+    }
+
     private void pass() {
         now = now.plus(ColdReleases.GRACE);
-        tasks.pass(cluster, operator, new ClusterSnapshot(operator.admin().describe(PATIENCE)), () -> resources)
-                .run();
+        tasks.pass(cluster, operator, snapshot(), () -> resources).run();
         cluster.setStatus(StorageClusterStatusBuilder.builder()
                 .coldStores(tasks.status(cluster))
                 .build());

@@ -112,6 +112,11 @@ public final class ColdObjects {
         store.read(name(place, 0), 0, 1);
     }
 
+    /** Whether the store lists all parts of an extent. */
+    public boolean exists(Extent extent) throws IOException {
+        return store.listPaths(directory(extent)).size() >= parts(extent);
+    }
+
     /** Deletes all parts of an extent. */
     public void delete(Extent place) throws IOException {
         for (String path : store.listPaths(directory(place))) {

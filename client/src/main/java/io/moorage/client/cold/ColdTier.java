@@ -15,19 +15,22 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A client's access to the cold stores of its cluster. Thread-safe.
  *
- * <p>A store that hangs must not use up the threads that serve other data. So 16 reads run at a time, each with 2 MiB of memory, 64 more
- * may wait, and a reader gives up a request after 20 s, whatever the timeouts of the SDK are.
+ * <p>A store that hangs must not use up the threads that serve other data. So 16 requests run at a time, 64 more may wait, and a
+ * reader gives up a request after 20 s, whatever the timeouts of the SDK are.
  */
 public final class ColdTier implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ColdTier.class);
     private static final int MAX_READS = 16;
     private static final int MAX_WAITING = 64;
     private static final long TIMEOUT_SECONDS = 20;
@@ -39,9 +42,13 @@ public final class ColdTier implements AutoCloseable {
         ObjectStore find(ByteString id) throws IOException;
     }
 
-    private final Semaphore reads = new Semaphore(MAX_READS, true);
     private final ThreadPoolExecutor requests = new ThreadPoolExecutor(
-            MAX_READS, MAX_READS, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), DaemonThreads.named("cold-read"));
+            MAX_READS,
+            MAX_READS,
+            1,
+            TimeUnit.MINUTES,
+            new LinkedBlockingQueue<>(MAX_WAITING),
+            DaemonThreads.named("cold-read"));
 
     private volatile Stores stores = id -> {
         throw new IOException("this program has no access to cold stores; read the file through an API server");
@@ -80,25 +87,10 @@ public final class ColdTier implements AutoCloseable {
      */
     public void transfer(Extent range, OutputStream out) throws IOException {
         int end = range.getOffset() + range.getLength();
-        try {
-            if (reads.getQueueLength() >= MAX_WAITING || !reads.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                throw MoorageException.retryable(
-                        ErrorCode.ERROR_CODE_SLOW_DOWN,
-                        "too many reads from cold stores are running; try again in a moment",
-                        RETRY_AFTER);
-            }
-            try {
-                for (int at = range.getOffset(); at < end; ) {
-                    ByteString bytes = request(range, at, end);
-                    bytes.newInput().transferTo(out);
-                    at += bytes.size();
-                }
-            } finally {
-                reads.release();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw unavailable("interrupted");
+        for (int at = range.getOffset(); at < end; ) {
+            ByteString bytes = request(range, at, end);
+            bytes.newInput().transferTo(out);
+            at += bytes.size();
         }
     }
 
@@ -113,14 +105,24 @@ public final class ColdTier implements AutoCloseable {
         }
     }
 
-    private ByteString request(Extent extent, int from, int to) throws InterruptedException {
+    private ByteString request(Extent extent, int from, int to) {
         FutureTask<ByteString> request =
                 new FutureTask<>(() -> objects(extent.getGroupId()).read(extent, from, to));
-        requests.execute(request);
         try {
+            requests.execute(request);
             return request.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
-            throw unavailable(e.getCause().getMessage());
+            // The cause may name buckets, accounts and Secrets, and the reader may be anonymous.
+            LOG.warn("cannot read cold data: {}", e.getCause().toString());
+            throw unavailable("the store fails, or an object is missing or damaged; the server's log has the cause");
+        } catch (RejectedExecutionException e) {
+            throw MoorageException.retryable(
+                    ErrorCode.ERROR_CODE_SLOW_DOWN,
+                    "too many reads from cold stores are running; try again in a moment",
+                    RETRY_AFTER);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw unavailable("interrupted");
         } catch (TimeoutException e) {
             throw unavailable(
                     "it did not answer within " + TIMEOUT_SECONDS + " s; see status.coldStores of the StorageCluster");

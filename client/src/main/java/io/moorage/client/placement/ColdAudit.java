@@ -11,10 +11,14 @@ import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.transfer.TierMover;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ListExtentsResponse;
 import io.moorage.protocol.v1.ListVolumesRequest;
+import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.PendingRelease;
+import io.moorage.protocol.v1.ReleaseExtents;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
@@ -33,13 +37,14 @@ import java.util.stream.Stream;
  *   <li><b>orphan</b>: objects that the home group does not refer to, and that are too old for any command to do so
  *   <li><b>moved</b>: the home group was recovered from a state before an extent changed its tier, and the former copy is gone. The audit
  *       tells it where the extent is; without mending it counts as lost
+ *   <li><b>left over</b>: an old copy of a cold extent in a data group, which {@link ExtentAudit} spares. Mending releases it
  * </ul>
  *
- * <p>Both sides are read in shards of at most about 50,000 extents. Not thread-safe; runs once.
+ * <p>Both sides are read in shards of at most about 50,000 objects. Not thread-safe; runs once.
  */
 public final class ColdAudit {
     private static final int PAGE = 5000;
-    private static final int SHARD_EXTENTS = 50_000;
+    private static final int SHARD_OBJECTS = 50_000;
     private static final int MAX_ORPHANS = 10_000;
     private static final int MAX_LOST = 100;
 
@@ -52,6 +57,13 @@ public final class ColdAudit {
     private final List<Extent> lost = new ArrayList<>();
     private final List<Extent> orphans = new ArrayList<>();
     private long listedAtMs;
+
+    /** How many of the replicas of a place have an extent. A cold store is one replica. */
+    private enum Copies {
+        NONE,
+        SOME,
+        ALL
+    }
 
     /**
      * Places in the cold store.
@@ -88,46 +100,90 @@ public final class ColdAudit {
                 .setGroupId(store)
                 .setOwnerId(volume.getOwnerId())
                 .build();
-        int depth = 0;
-        while (depth < ColdObjects.MAX_DEPTH && volume.getUsage().getExtents() >> (4 * depth) > SHARD_EXTENTS) {
-            depth++;
-        }
+        int depth = depth(store);
         for (int shard = 0; shard < 1 << (4 * depth); shard++) {
-            // Records before objects: an extent that is offloaded in between then has young objects, and is neither
-            // lost nor an orphan.
-            List<StoredExtent> known = records(depth, shard);
+            listedAtMs = Long.MAX_VALUE;
+            // Records first: an extent that is offloaded in between has young objects, and is no difference.
+            List<StoredExtent> known = records(home, volume.getId(), presentVersion(), depth, shard);
             Map<Extent, Integer> unmatched = objects.list(owner, depth, shard);
-            Map<Long, StoredExtent> elsewhere = new HashMap<>();
+            Map<Long, StoredExtent> byHighHalf = new HashMap<>();
             for (StoredExtent extent : known) {
+                byHighHalf.put(extent.getExtent().getIdHigh(), extent);
                 Integer parts = unmatched.remove(extent.getPlace());
-                if (parts == null || parts < ColdObjects.parts(extent.getExtent())) {
-                    elsewhere.put(extent.getExtent().getIdHigh(), extent);
-                    if (extent.getPlace().getGroupId().equals(store) && lost.size() < MAX_LOST && isUnchanged(extent)) {
-                        mend(extent, copyInGroups(extent), extent.getPlace());
-                    }
+                boolean isListed = parts != null && parts >= ColdObjects.parts(extent.getExtent());
+                if (!isListed
+                        && extent.getPlace().getGroupId().equals(store)
+                        && (mends || lost.size() < MAX_LOST)
+                        && isUnchanged(extent)) {
+                    mend(extent, copyInGroups(extent), extent.getPlace());
                 }
             }
             for (Extent place : unmatched.keySet()) {
-                examine(objects, place, elsewhere.get(place.getIdHigh()));
+                examine(tier, place, byHighHalf.get(place.getIdHigh()));
+            }
+            if (mends) {
+                byHighHalf
+                        .values()
+                        .removeIf(extent -> !extent.getPlace().getGroupId().equals(store));
+                for (GroupSnapshot group : cluster.ledGroups()) {
+                    releaseLeftOver(
+                            objects, group.id(), records(group.id(), volume.getOwnerId(), 0, depth, shard), byHighHalf);
+                }
             }
         }
         return new Differences(lost, orphans);
     }
 
-    /** @param extent of which the objects may be a copy; null if there is none, or its own objects were found */
-    private void examine(ColdObjects objects, Extent place, StoredExtent extent) {
-        if (extent == null || hasCopyOnNodes(extent)) {
-            if (ColdObjects.createdAtMs(place) < listedAtMs - ExtentAudit.DEFAULT_GRACE.toMillis()
-                    && orphans.size() < MAX_ORPHANS) {
-                orphans.add(place);
+    /** Returns the number of digits of a shard. With a backlog of releases, the store has an unknown number of further objects. */
+    private int depth(ByteString store) {
+        long objects = volume.getUsage().getExtents() + volume.getUsage().getStoredBytes() / ColdObjects.PART_BYTES;
+        int depth = releases(store).anyMatch(PendingRelease::getMore) ? 2 : 0;
+        while (depth < ColdObjects.MAX_DEPTH && objects >> (4 * depth) > SHARD_OBJECTS) {
+            depth++;
+        }
+        return depth;
+    }
+
+    /** @param extent of which the objects may be a copy; null if there is none */
+    private void examine(ColdTier tier, Extent place, StoredExtent extent) throws IOException {
+        Copies others = extent == null ? Copies.ALL : copies(tier, extent);
+        if (others == Copies.ALL && ColdObjects.createdAtMs(place) < dueMs() && orphans.size() < MAX_ORPHANS) {
+            orphans.add(place);
+        } else if (others == Copies.NONE && isUnchanged(extent)) {
+            boolean isUsable = !mayBeReleased(place) && isGood(tier.objects(place.getGroupId()), extent, place);
+            mend(extent, isUsable ? Optional.of(place) : Optional.empty(), place);
+        }
+    }
+
+    private void releaseLeftOver(
+            ColdObjects objects, GroupId group, List<StoredExtent> held, Map<Long, StoredExtent> cold) {
+        for (StoredExtent copy : held) {
+            StoredExtent extent = cold.get(copy.getExtent().getIdHigh());
+            if (extent != null
+                    && Math.max(copy.getHeldAtMs(), ColdObjects.createdAtMs(extent.getPlace())) < dueMs()
+                    && isGood(objects, extent, extent.getPlace())
+                    && isUnchanged(extent)) {
+                ReleaseExtents.Builder release = ReleaseExtents.newBuilder()
+                        .setOwnerId(volume.getOwnerId())
+                        .addExtents(ExtentCalls.id(copy.getExtent()))
+                        .setHeldBeforeMs(dueMs());
+                calls.submit(
+                        group, Command.newBuilder().setReleaseExtents(release).build(), CallOptions.DEFAULT);
             }
-        } else if (!ColdPlaces.isCold(extent.getPlace()) && isUnchanged(extent) && !hasReleases(place.getGroupId())) {
-            try {
-                objects.verify(extent.getExtent().toBuilder().mergeFrom(place).build());
-                mend(extent, Optional.of(place), place);
-            } catch (IOException e) {
-                mend(extent, Optional.empty(), place);
-            }
+        }
+    }
+
+    /** No command can begin to refer to a copy that was made before this time. */
+    private long dueMs() {
+        return listedAtMs - ExtentAudit.DEFAULT_GRACE.toMillis();
+    }
+
+    private static boolean isGood(ColdObjects objects, StoredExtent extent, Extent place) {
+        try {
+            objects.verify(extent.getExtent().toBuilder().mergeFrom(place).build());
+            return true;
+        } catch (IOException e) {
+            return false;
         }
     }
 
@@ -139,35 +195,61 @@ public final class ColdAudit {
         }
     }
 
-    /** Whether copies in a place may be about to be freed. The home group must not refer to one of them again. */
-    private boolean hasReleases(ByteString place) {
+    /** Whether a copy may be about to be freed. The home group must not refer to it again. */
+    private boolean mayBeReleased(Extent copy) {
+        return releases(copy.getGroupId())
+                .anyMatch(pending -> pending.getMore()
+                        || pending.getRelease().getExtentsList().contains(ExtentCalls.id(copy)));
+    }
+
+    private Stream<PendingRelease> releases(ByteString place) {
         return extents.releases(home).stream()
-                .anyMatch(release -> release.getGroupId().equals(place));
+                .filter(release ->
+                        cluster.current(GroupId.of(release.getGroupId())).equals(GroupId.of(place)));
     }
 
     private Optional<Extent> copyInGroups(StoredExtent extent) {
         Extent wanted = extent.getExtent();
         return cluster.ledGroups().stream()
-                .filter(group -> !hasReleases(group.id().toBytes()))
                 .flatMap(group -> withHighHalf(group.id(), volume.getOwnerId(), wanted, 0)
                         .map(held -> held.getExtent().toBuilder()
                                 .setGroupId(group.id().toBytes())
-                                .setOwnerId(volume.getOwnerId())
                                 .build()))
                 .filter(copy ->
                         copy.getStoredLength() == wanted.getStoredLength() && copy.getCrc32C() == wanted.getCrc32C())
-                .filter(copy -> hasCopyOnNodes(extent.toBuilder().setPlace(copy).build()))
+                .filter(copy -> !mayBeReleased(copy)
+                        && copies(GroupId.of(copy.getGroupId()), volume.getOwnerId(), copy) != Copies.NONE)
                 .findFirst();
     }
 
-    private boolean hasCopyOnNodes(StoredExtent extent) {
-        GroupId group =
-                extent.hasPlace() ? cluster.current(GroupId.of(extent.getPlace().getGroupId())) : home;
-        long owner = extent.hasPlace() ? extent.getPlace().getOwnerId() : volume.getId();
-        List<Extent> id = List.of(ExtentCalls.id(extent.hasPlace() ? extent.getPlace() : extent.getExtent()));
-        return cluster.group(group).map(GroupSnapshot::members).orElse(List.of()).stream()
-                .anyMatch(member ->
-                        extents.missing(member, group.toBytes(), owner, id).isEmpty());
+    private Copies copies(ColdTier tier, StoredExtent extent) throws IOException {
+        Extent place = extent.getPlace();
+        if (ColdPlaces.isCold(place)) {
+            return tier.objects(place.getGroupId())
+                            .exists(extent.getExtent().toBuilder()
+                                    .mergeFrom(place)
+                                    .build())
+                    ? Copies.ALL
+                    : Copies.NONE;
+        }
+        return extent.hasPlace()
+                ? copies(cluster.current(GroupId.of(place.getGroupId())), place.getOwnerId(), place)
+                : copies(home, volume.getId(), extent.getExtent());
+    }
+
+    /** Bytes on a disk do not count if the group has released them: they are freed within minutes. */
+    private Copies copies(GroupId group, long owner, Extent id) {
+        List<Member> members = cluster.group(group).map(GroupSnapshot::members).orElse(List.of());
+        long having = members.stream()
+                .filter(member -> extents.missing(member, group.toBytes(), owner, List.of(ExtentCalls.id(id)))
+                        .isEmpty())
+                .count();
+        if (having == 0
+                || withHighHalf(group, owner, id, 0)
+                        .noneMatch(held -> held.getExtent().getIdLow() == id.getIdLow())) {
+            return Copies.NONE;
+        }
+        return having == members.size() ? Copies.ALL : Copies.SOME;
     }
 
     /** Looks again: the extent may have been released or moved while the lists were read. */
@@ -189,15 +271,13 @@ public final class ColdAudit {
                 .filter(found -> found.getExtent().getIdHigh() == id.getIdHigh());
     }
 
-    private List<StoredExtent> records(int depth, int shard) {
+    private List<StoredExtent> records(GroupId group, long owner, long version, int depth, int shard) {
         List<StoredExtent> records = new ArrayList<>();
-        long version = presentVersion();
         Extent after = Extent.newBuilder()
                 .setIdHigh((long) shard << (Long.SIZE - 4 * depth))
                 .build();
-        listedAtMs = Long.MAX_VALUE;
         while (true) {
-            ListExtentsResponse page = extents.list(home, volume.getId(), after, PAGE, version);
+            ListExtentsResponse page = extents.list(group, owner, after, PAGE, version);
             listedAtMs = Math.min(listedAtMs, page.getNowMs());
             for (StoredExtent extent : page.getExtentsList()) {
                 after = extent.getExtent();

@@ -3,7 +3,6 @@ package io.moorage.client.placement;
 import com.google.protobuf.ByteString;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
-import io.moorage.client.cold.ColdObjects;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Extent;
@@ -14,7 +13,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Deletes the objects that one home group has released in one cold store, after a grace for readers. The outbox has no times, so the grace
@@ -27,9 +29,18 @@ public final class ColdReleases {
     /** A deleted volume's objects are listed in 16 to the power of this many shards. */
     private static final int DEPTH = 2;
 
+    private static final Duration TURN = Duration.ofMinutes(1);
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
     private final MoorageClient client;
     private final GroupId home;
     private final ByteString store;
+
+    /** What is left of the releases that were listed last. The final step confirms them. */
+    private final Deque<Step> steps = new ArrayDeque<>();
 
     /** Releases up to this version are older than {@link #seenAt}. */
     private long seenVersion;
@@ -42,16 +53,19 @@ public final class ColdReleases {
         this.store = store;
     }
 
-    /** Deletes what is due. @throws IOException if the cold store fails; the next call continues */
+    /** Deletes what is due, for up to a minute. @throws IOException if the cold store fails; the next call continues */
     public void deliver(InstantSource clock) throws IOException {
         if (clock.instant().isBefore(seenAt.plus(GRACE))) {
             return;
         }
-        for (List<PendingRelease> due = due(); !due.isEmpty(); due = due()) {
-            for (PendingRelease release : due) {
-                delete(release.getRelease());
+        Instant end = clock.instant().plus(TURN);
+        while (!steps.isEmpty() || planSteps()) {
+            if (clock.instant().isAfter(end)) {
+                return;
             }
-            new ExtentReleases(client.extents(), client.calls()).confirm(home, due.get(due.size() - 1));
+            Step step = steps.element();
+            step.run();
+            steps.remove(step);
         }
         seenVersion = client.calls()
                 .listVolumes(
@@ -68,19 +82,33 @@ public final class ColdReleases {
                 .toList();
     }
 
-    private void delete(ReleaseExtents release) throws IOException {
-        ColdObjects objects = client.coldTier().objects(store);
-        Extent owner = Extent.newBuilder()
-                .setGroupId(store)
-                .setOwnerId(release.getOwnerId())
-                .build();
-        for (Extent id : release.getExtentsList()) {
-            objects.delete(owner.toBuilder().mergeFrom(id).build());
+    /** Returns whether any release is due. */
+    private boolean planSteps() {
+        List<PendingRelease> due = due();
+        if (due.isEmpty()) {
+            return false;
         }
-        for (int shard = 0; release.getAll() && shard < 1 << (4 * DEPTH); shard++) {
-            for (Extent place : objects.list(owner, DEPTH, shard).keySet()) {
-                objects.delete(place);
-            }
+        for (PendingRelease pending : due) {
+            ReleaseExtents release = pending.getRelease();
+            Extent owner = Extent.newBuilder()
+                    .setGroupId(store)
+                    .setOwnerId(release.getOwnerId())
+                    .build();
+            release.getExtentsList()
+                    .forEach(id -> planDeletion(owner.toBuilder().mergeFrom(id).build()));
+            IntStream.range(0, release.getAll() ? 1 << (4 * DEPTH) : 0)
+                    .forEach(shard -> steps.push(() -> client.coldTier()
+                            .objects(store)
+                            .list(owner, DEPTH, shard)
+                            .keySet()
+                            .forEach(this::planDeletion)));
         }
+        steps.addLast(
+                () -> new ExtentReleases(client.extents(), client.calls()).confirm(home, due.get(due.size() - 1)));
+        return true;
+    }
+
+    private void planDeletion(Extent place) {
+        steps.push(() -> client.coldTier().objects(store).delete(place));
     }
 }

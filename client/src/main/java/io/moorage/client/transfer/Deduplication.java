@@ -9,6 +9,7 @@ import io.moorage.client.form.Chunker;
 import io.moorage.client.form.Chunker.Chunk;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.v1.ClaimChunks;
 import io.moorage.protocol.v1.Command;
@@ -22,7 +23,7 @@ import java.util.Set;
 
 /**
  * Uploads only the chunks of a body that its volume does not have. Asks the home group once for every 8 MiB. From the first known chunk on
- * it holds a pin and claims such chunks, so that deleting other files cannot free them. Chunks that are known to be lost are sent again.
+ * it holds a pin and claims such chunks, so that deleting other files cannot free them. Chunks that are cold or known to be lost are sent again.
  * Close it after the commit. Not thread-safe.
  */
 final class Deduplication implements AutoCloseable {
@@ -84,7 +85,8 @@ final class Deduplication implements AutoCloseable {
         }
         ClaimChunks.Builder lost = ClaimChunks.newBuilder().setForget(true);
         for (Extent chunk : submit(claim.setPin(pinned.pin().getPin().getName()))) {
-            if (replicas.isLost(volume, chunk)) {
+            // A new file must not depend on an object that may be damaged or out of reach.
+            if (ColdPlaces.isCold(chunk) || replicas.isLost(volume, chunk)) {
                 lost.addHashes(chunk.getForm().getChunkHash());
             } else {
                 known.add(chunk.getForm().getChunkHash());

@@ -30,9 +30,11 @@ final class ExtentRanges {
         return range < ranges.size() && ColdPlaces.isCold(ranges.get(range));
     }
 
-    /** Returns the rest of the present range. */
-    Extent nextRange() {
-        return next(ranges.get(range).getLength() - offsetInRange).get(0);
+    /** Returns the rest of the present range, up to the next multiple of so many bytes in its extent. */
+    Extent nextAligned(int bytes) {
+        Extent whole = ranges.get(range);
+        return next(Math.min(whole.getLength() - offsetInRange, bytes - (whole.getOffset() + offsetInRange) % bytes))
+                .get(0);
     }
 
     /** Returns the ranges of the next bytes that are in one place: this many, or fewer if the next ones are elsewhere. */

@@ -40,6 +40,8 @@ public final class StoredReader implements ExtentDecoder.Source {
     /** Pieces per call, if there is memory for them: the overhead of a call equals that of some hundred kilobytes. */
     private static final int PIECES_PER_CALL = 2;
 
+    private static final int PIECES_PER_COLD_READ = 4;
+
     /** Size of writes to the reader: many network frames, but few enough bytes to stay in the processor's cache. */
     private static final int BUFFER_BYTES = 128 << 10;
 
@@ -69,14 +71,13 @@ public final class StoredReader implements ExtentDecoder.Source {
         byte[] buffer = new byte[BUFFER_BYTES];
         try {
             while (rest.remaining() > 0 || !reads.isEmpty()) {
-                if (reads.isEmpty() && rest.isNextCold()) {
-                    Extent range = rest.nextRange();
-                    channels.coldTier().transfer(range, out);
-                    channels.coldTier().noteRead(volume, List.of(range));
-                    continue;
-                }
+
                 if (reads.isEmpty()) {
                     budget.take(BUDGET_TIMEOUT);
+                    if (rest.isNextCold()) {
+                        readCold(rest, out);
+                        continue;
+                    }
                     startRead(rest, members, reads);
                 }
                 while (rest.remaining() > 0 && !rest.isNextCold() && reads.size() < CALLS_AHEAD && budget.takeSpare()) {
@@ -108,12 +109,7 @@ public final class StoredReader implements ExtentDecoder.Source {
 
     /** Starts the next call. The caller has taken memory for one piece; takes more if there is plenty. */
     private void startRead(ExtentRanges rest, Map<GroupId, List<Member>> members, Deque<FailoverRead> reads) {
-        int pieces = 1;
-        while (pieces < PIECES_PER_CALL
-                && rest.remaining() > (long) pieces * ReadBudget.PIECE_BYTES
-                && channels.readBudget().takeSpare()) {
-            pieces++;
-        }
+        int pieces = takeMorePieces(rest, PIECES_PER_CALL);
         List<Extent> ranges = rest.next(pieces * ReadBudget.PIECE_BYTES);
         VolumeRef place = place(ranges.get(0));
         FailoverRead read = new FailoverRead(
@@ -127,6 +123,29 @@ public final class StoredReader implements ExtentDecoder.Source {
         reads.add(read);
         read.start();
         channels.coldTier().noteRead(volume, ranges);
+    }
+
+    /** Reads the next bytes from a cold store. Releases the piece that the caller has taken. */
+    private void readCold(ExtentRanges rest, OutputStream out) throws IOException {
+        int pieces = takeMorePieces(rest, PIECES_PER_COLD_READ);
+        try {
+            Extent range = rest.nextAligned(pieces * ReadBudget.PIECE_BYTES);
+            channels.coldTier().transfer(range, out);
+            channels.coldTier().noteRead(volume, List.of(range));
+        } finally {
+            channels.readBudget().release(pieces);
+        }
+    }
+
+    /** Returns how many pieces the caller has now, with the one that it had. */
+    private int takeMorePieces(ExtentRanges rest, int max) {
+        int pieces = 1;
+        while (pieces < max
+                && rest.remaining() > (long) pieces * ReadBudget.PIECE_BYTES
+                && channels.readBudget().takeSpare()) {
+            pieces++;
+        }
+        return pieces;
     }
 
     /** The group that stores an extent, and the volume's id there. */

@@ -233,9 +233,10 @@ public final class ColdTierTasks {
                     .map(each -> each.getMetadata().getName())
                     .collect(Collectors.toSet());
             for (io.moorage.protocol.v1.Volume volume : volumes(home)) {
-                if (ColdPlaces.coldBytes(volume) > 0
-                        || tiered.contains(volume.getSpec().getName())) {
-                    takeTurn(home, volume);
+                boolean isTiered = ColdPlaces.coldBytes(volume) > 0
+                        || tiered.contains(volume.getSpec().getName());
+                if (isTiered || wasRecovered(home)) {
+                    takeTurn(home, volume, isTiered);
                 }
             }
             // Volumes before the outbox: an extent that is released in between is then in at least one of them.
@@ -255,7 +256,13 @@ public final class ColdTierTasks {
                     .getVolumesList();
         }
 
-        private void takeTurn(GroupId home, io.moorage.protocol.v1.Volume volume) throws InterruptedException {
+        /** Such a group may have forgotten offloads of any volume to any store. */
+        private boolean wasRecovered(GroupId home) {
+            return snapshot.successors().containsValue(home);
+        }
+
+        private void takeTurn(GroupId home, io.moorage.protocol.v1.Volume volume, boolean isTiered)
+                throws InterruptedException {
             String name = volume.getSpec().getName();
             Optional<Volume> resource = resources.get().stream()
                     .filter(each -> !volume.hasTombstone()
@@ -266,16 +273,23 @@ public final class ColdTierTasks {
             VolumeTiering work = state.volumes.computeIfAbsent(key, id -> new VolumeTiering(client, home, clock));
             if (mayAct() && resource.filter(CustomResources::isPaused).isEmpty()) {
                 TierPolicy policy = TierPolicies.of(resource, cluster, freePercent(home, volume), clock.instant());
-                work.move(
-                        volume,
-                        policy,
-                        Quantity.getAmountInBytes(
-                                        cluster.getSpec().rebalancing().bytesPerSecond())
-                                .longValue());
+                long bytesPerSecond = Quantity.getAmountInBytes(
+                                cluster.getSpec().rebalancing().bytesPerSecond())
+                        .longValue();
                 Set<ByteString> stores = new HashSet<>(policy.hasRule() ? policy.getAllowedStoresList() : List.of());
                 ColdPlaces.inColdStores(volume).forEach(placement -> stores.add(placement.getGroupId()));
-                if (snapshot.isComplete()) {
-                    work.audit(snapshot, volume, stores);
+                if (wasRecovered(home)) {
+                    TierTypes.storesOf(cluster).forEach(store -> stores.add(TierPolicies.id(store)));
+                }
+                try {
+                    if (isTiered) {
+                        work.move(volume, policy, bytesPerSecond);
+                    }
+                    if (snapshot.isComplete()) {
+                        work.audit(snapshot, volume, stores);
+                    }
+                } catch (MoorageException e) {
+                    LOG.warn("Volume {}: its cold data is moved and checked later: {}", name, e.getMessage());
                 }
             }
             work.problems().forEach((store, problem) -> problems.putIfAbsent(store, "volume " + name + ": " + problem));

@@ -50,11 +50,12 @@ public final class TierPolicies {
         // The status keeps the location when the spec loses it, so it must have it before any data goes there.
         boolean isRecorded = TierTypes.statusOf(cluster).stream()
                 .anyMatch(status -> id(status.store()).equals(store.get()));
+        boolean isShort = tiering.whenFreeBelowPercent() != null && freePercent < tiering.whenFreeBelowPercent();
         return TierPolicy.newBuilder()
                 .addAllowedStores(store.get())
-                .setMayOffload(isRecorded
-                        && isScheduled(tiering, now)
-                        && (tiering.whenFreeBelowPercent() == null || freePercent < tiering.whenFreeBelowPercent()))
+                .setShortOfSpace(isShort)
+                .setMayOffload(
+                        isRecorded && isScheduled(tiering, now) && (tiering.whenFreeBelowPercent() == null || isShort))
                 .setRule(TierRule.newBuilder()
                         .setAfterMs(
                                 tiering.after() == null

@@ -19,10 +19,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -41,7 +38,6 @@ final class VolumeTiering {
     private static final Duration TURN = Duration.ofMinutes(1);
     private static final Duration CYCLE_PAUSE = Duration.ofSeconds(30);
     private static final Duration AUDIT_INTERVAL = Duration.ofDays(1);
-    private static final Duration AUDIT_RETRY = Duration.ofMinutes(10);
 
     /** Plans read all entries. They take at most one part in so many of a leader's time. */
     private static final int PLAN_SHARE = 20;
@@ -58,10 +54,11 @@ final class VolumeTiering {
 
     private final Set<ByteString> failedInCycle = new HashSet<>();
     private final Map<ByteString, String> auditProblems = new HashMap<>();
-    private final Deque<Extent> orphans = new ArrayDeque<>();
+    private Set<Extent> orphans = Set.of();
+    private boolean mayRecall;
     private TierPolicy lastPolicy;
     private Instant nextTurn = Instant.EPOCH;
-    private Instant audited = Instant.EPOCH;
+    private Instant nextAudit = Instant.EPOCH;
 
     /** The last extent that this cycle has examined; null at its beginning. */
     private Extent cursor;
@@ -86,6 +83,9 @@ final class VolumeTiering {
             return;
         }
         lastPolicy = policy;
+        mayRecall = true;
+        // Stays if the plan fails.
+        nextTurn = start.plus(CYCLE_PAUSE);
         PlanTiersRequest.Builder request = PlanTiersRequest.newBuilder()
                 .setGroupId(home.toBytes())
                 .setVolumeId(volume.getId())
@@ -103,7 +103,9 @@ final class VolumeTiering {
             cursor = extent.getExtent();
             // A store that lacks earlier objects may be the wrong one, behind a changed endpoint. It gets no more.
             if (bytesPerSecond > 0
-                    && (ColdPlaces.isCold(extent.getPlace()) || !failing.contains(policy.getAllowedStores(0)))) {
+                    && (ColdPlaces.isCold(extent.getPlace())
+                            ? mayRecall
+                            : !failing.contains(policy.getAllowedStores(0)))) {
                 long begin = System.nanoTime();
                 failures += tryMove(volume, extent, policy, plan.getNowMs()) ? 0 : 1;
                 TimeUnit.NANOSECONDS.sleep(
@@ -147,6 +149,8 @@ final class VolumeTiering {
             noteFailure(store, e);
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_DISK_FULL) {
+                // Offloads are needed all the more.
+                mayRecall = false;
                 noteFailure(store, e);
             } else {
                 // No fault of the store. The conditions of the groups report what lasts.
@@ -164,29 +168,28 @@ final class VolumeTiering {
         moveProblems.put(store, e.getMessage());
     }
 
-    /** Compares extents and objects once a day, and deletes the orphans of the last audit when no reader can need them. */
+    /** Compares extents and objects once a day. Deletes an orphan when a second audit, after the grace for readers, finds it again. */
     void audit(ClusterSnapshot cluster, Volume volume, Set<ByteString> stores) {
-        while (!orphans.isEmpty() && clock.instant().isAfter(audited.plus(ColdReleases.GRACE))) {
-            Extent orphan = orphans.remove();
-            try {
-                client.coldTier().objects(orphan.getGroupId()).delete(orphan);
-            } catch (IOException e) {
-                auditProblems.put(orphan.getGroupId(), e.getMessage());
-                orphans.clear();
-            }
-        }
-        if (!orphans.isEmpty()
-                || clock.instant().isBefore(audited.plus(auditProblems.isEmpty() ? AUDIT_INTERVAL : AUDIT_RETRY))) {
+        auditProblems.keySet().retainAll(stores);
+        if (clock.instant().isBefore(nextAudit)) {
             return;
         }
-        auditProblems.keySet().retainAll(stores);
-        List<Extent> found = new ArrayList<>();
+        nextAudit = clock.instant().plus(ColdReleases.GRACE);
+        Set<Extent> found = new HashSet<>();
+        boolean hasLosses = false;
         for (ByteString store : stores) {
             try {
                 ColdAudit.Differences differences = new ColdAudit(
                                 client.extents(), client.calls(), cluster, home, volume, true)
                         .run(client.coldTier(), store);
-                found.addAll(differences.orphans());
+                for (Extent orphan : differences.orphans()) {
+                    if (orphans.contains(orphan)) {
+                        client.coldTier().objects(store).delete(orphan);
+                    } else {
+                        found.add(orphan);
+                    }
+                }
+                hasLosses |= !differences.lost().isEmpty();
                 auditProblems.compute(
                         store,
                         (id, former) -> differences.lost().stream()
@@ -194,12 +197,11 @@ final class VolumeTiering {
                                 .findFirst()
                                 .orElse(null));
             } catch (IOException e) {
-                // Repeated in the next pass, so that corrected credentials show soon.
                 auditProblems.put(store, e.getMessage());
-                return;
             }
         }
-        orphans.addAll(found);
-        audited = clock.instant();
+        orphans = found;
+        Duration pause = auditProblems.isEmpty() ? AUDIT_INTERVAL : CYCLE_PAUSE;
+        nextAudit = clock.instant().plus(hasLosses || !found.isEmpty() ? ColdReleases.GRACE : pause);
     }
 }

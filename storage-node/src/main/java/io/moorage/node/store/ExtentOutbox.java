@@ -25,6 +25,9 @@ import java.util.TreeMap;
 final class ExtentOutbox {
     private static final Comparator<ByteString> BYTE_ORDER = ByteString.unsignedLexicographicalComparator();
 
+    /** Of each place in one listing. Releases for a cold store pile up while it is away. */
+    private static final int MAX_LISTED_BYTES = 256 << 10;
+
     private final ApplyContext context;
     /** By data group and owner. */
     private final Map<ByteString, Map<Long, List<Extent>>> released = new TreeMap<>(BYTE_ORDER);
@@ -93,6 +96,7 @@ final class ExtentOutbox {
         byte[] from = Keys.RELEASE_FROM;
         ByteString group = ByteString.EMPTY;
         int count = 0;
+        int bytes = 0;
         while (true) {
             try (Cursor cursor = reader.range(Family.META, from, Keys.RELEASE_TO)) {
                 for (; cursor.valid(); cursor.next()) {
@@ -100,12 +104,17 @@ final class ExtentOutbox {
                     long position = Keys.versionOfRelease(cursor.key());
                     if (!next.equals(group)) {
                         group = next;
+                        bytes = 0;
                         count = 0;
-                    } else if (count >= limitPerGroup
+                    } else if ((count >= limitPerGroup || bytes >= MAX_LISTED_BYTES)
                             && position != pending.get(pending.size() - 1).getPosition()) {
+                        pending.add(pending.remove(pending.size() - 1).toBuilder()
+                                .setMore(true)
+                                .build());
                         break;
                     }
                     count++;
+                    bytes += cursor.value().length;
                     pending.add(PendingRelease.newBuilder()
                             .setGroupId(group)
                             .setPosition(position)

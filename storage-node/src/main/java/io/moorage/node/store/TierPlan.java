@@ -68,7 +68,7 @@ final class TierPlan {
     /** @param volumes all of the group */
     PlanTiersResponse run(ListExtentsResponse page, List<Volume> volumes) {
         page.getExtentsList().forEach(each -> votes.put(id(each.getExtent()), Vote.NONE));
-        if (policy.hasRule() && !votes.isEmpty()) {
+        if (policy.getAllowedStoresCount() > 0 && !votes.isEmpty()) {
             Lenders lenders = new Lenders(volumes);
             for (Volume user : volumes) {
                 if (lenders.withLenders(user.getId()).stream().anyMatch(each -> each.getId() == volume.getId())) {
@@ -120,6 +120,9 @@ final class TierPlan {
         if (ColdPlaces.restoredUntilMs(entry) > nowMs) {
             return Vote.HOT;
         }
+        if (!policy.hasRule()) {
+            return Vote.NONE;
+        }
         if (ColdPlaces.hasColdClass(entry)) {
             return Vote.COLD;
         }
@@ -139,11 +142,12 @@ final class TierPlan {
         if (ColdPlaces.isCold(extent.getPlace())) {
             return vote == Vote.HOT
                     || !policy.getAllowedStoresList().contains(extent.getPlace().getGroupId())
-                    || wasReadLately(extent);
+                    || !policy.getShortOfSpace() && wasReadLately(extent);
         }
-        // An outdated extent is rewritten first, so that no plain bytes leave a volume that is being encrypted.
+        // An extent gets its new key first, so that no plain bytes leave a volume that is being encrypted.
         return policy.getMayOffload()
-                && extent.getPlain().getForm().getRevision() == volume.getFormRevision()
+                && extent.getPlain().getForm().getKeyGeneration()
+                        == volume.getSpec().getForm().getKeyGeneration()
                 && (vote == Vote.COLD || vote == Vote.FORMERLY_COLD)
                 && !wasReadLately(extent);
     }

@@ -19,6 +19,7 @@ import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.MoveExtents;
 import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.NoteReads;
+import io.moorage.protocol.v1.PendingRelease;
 import io.moorage.protocol.v1.PlanTiersRequest;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.Result;
@@ -69,6 +70,8 @@ class TierPlanTest {
         assertThat(settle()).containsExactly(1L, 4L);
         policy.clearRule().setMayOffload(false);
         assertThat(settle()).containsExactly(1L, 4L);
+        setAttribute("new/glacier", ColdPlaces.RESTORED_UNTIL, Long.toString(nowMs + DAY));
+        assertThat(settle()).containsExactly(1L);
         policy.clear();
         assertThat(settle()).isEmpty();
     }
@@ -78,6 +81,30 @@ class TierPlanTest {
         volume.configure(VolumeSpec.newBuilder().setForm(FormPolicy.newBuilder().setKeyGeneration(1)));
         nowMs += DAY;
         assertThat(settle()).isEmpty();
+    }
+
+    @Test
+    void backlogOfReleasesIsListedInPortions() {
+        for (int file = 0; file < 3; file++) {
+            ExtentList.Builder extents = ExtentList.newBuilder().setOpenedAtMs(nowMs);
+            for (int i = 0; i < 7000; i++) {
+                extents.addExtentsBuilder()
+                        .setGroupId(STORE)
+                        .setIdHigh(2 + i)
+                        .setIdLow(-1)
+                        .setLength(1)
+                        .setStoredLength(1);
+            }
+            apply(Command.newBuilder()
+                    .setPut(Put.newBuilder()
+                            .setKey("large")
+                            .setContent(Content.newBuilder().setStored(extents))));
+            delete("large");
+        }
+        assertThat(volume.store.view().releases(100))
+                .extracting(PendingRelease::getMore)
+                .containsExactly(false, true);
+        assertThat(volume.store.view().hasReleases(false)).isFalse();
     }
 
     @Test
@@ -114,6 +141,9 @@ class TierPlanTest {
         nowMs += DAY;
         assertThat(settle()).containsExactly(1L);
         apply(read(1).setVolumeId(clone));
+        policy.setShortOfSpace(true);
+        assertThat(settle()).containsExactly(1L);
+        policy.setShortOfSpace(false);
         assertThat(settle()).isEmpty();
         nowMs += DAY + ColdPlaces.READ_TIME_PRECISION.toMillis();
         assertThat(settle()).containsExactly(1L);
