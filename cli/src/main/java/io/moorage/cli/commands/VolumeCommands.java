@@ -241,6 +241,9 @@ public final class VolumeCommands extends CliCommand.Group {
                     .row("deduplication", volume.path("deduplication").asBoolean() ? "on" : "off")
                     .row("created", volume.path("createdAt").asText())
                     .row("group", volume.path("group").asText());
+            if (usage.path("coldBytes").asLong() > 0) {
+                table.row("cold", ByteSize.format(usage.path("coldBytes").asLong()) + " in a cold store");
+            }
             if (usage.path("outdatedExtents").asLong() > 0) {
                 table.row(
                         "rewriting",

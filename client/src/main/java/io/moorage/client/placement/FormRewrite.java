@@ -18,6 +18,7 @@ import io.moorage.client.transfer.ContentUpload;
 import io.moorage.client.transfer.ContentWriter;
 import io.moorage.client.transfer.ExtentJoiner;
 import io.moorage.client.transfer.StoredReader;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
@@ -220,6 +221,7 @@ public final class FormRewrite {
     /** Leaves out borrowed extents: a clone that cut them into chunks would stop sharing them with its source. */
     private boolean needsChunks(Extent extent) {
         return !extent.getInline()
+                && !ColdPlaces.isCold(extent)
                 && !ExtentForms.isChunk(extent)
                 && extent.getForm().getRevision() < state.getFormRevision()
                 && (extent.getOwnerId() == 0 || extent.getOwnerId() == state.getOwnerId());
@@ -273,6 +275,10 @@ public final class FormRewrite {
         ExtentForm form = extent.getForm();
         if (form.getKeyGeneration() != policy.getKeyGeneration()) {
             return true;
+        }
+        if (ColdPlaces.isCold(extent)) {
+            // Only a new key is worth fetching it.
+            return false;
         }
         if (form.getCodec() != Codec.CODEC_NONE) {
             return form.getCodec() != policy.getCodec() || form.getLevel() != policy.getLevel();

@@ -67,11 +67,15 @@ public final class ContentReader implements EntryReader {
         }
         CountingOutputStream counted = new CountingOutputStream(out);
         Entry located = entry;
-        for (int attempt = 1; ; attempt++) {
+        int attempt = 0;
+        while (true) {
+            long before = counted.getCount();
             try {
                 decoder.read(ranges(located, offset + counted.getCount(), length - counted.getCount()), counted);
                 return;
             } catch (MoorageException e) {
+                // Offloading a large file moves its extents for hours, so only attempts without progress count.
+                attempt = counted.getCount() > before ? 1 : attempt + 1;
                 Optional<Entry> now = e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE && attempt < MAX_RELOCATIONS
                         ? relocate.get()
                         : Optional.empty();

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.StoreLimits;
@@ -232,6 +233,7 @@ final class ExtentReferences {
         releasePlace(volume, extent, record);
         count(volume, record, -1);
         chunks.remove(volume, record.form().getChunkHash(), extent);
+        ReadTimes.forget(context, key);
     }
 
     /** Frees the bytes of an extent in the place that its record names. The caller changes or deletes the record. */
@@ -329,7 +331,11 @@ final class ExtentReferences {
                 }
             }
         }
-        return located.build();
+        return located.setColdBytes(located.getExtentsList().stream()
+                        .filter(ColdPlaces::isCold)
+                        .mapToLong(Extent::getLength)
+                        .sum())
+                .build();
     }
 
     /** Returns the extent's record or null. Skips the look-up for inline extents if the volume shares none. */
