@@ -10,6 +10,9 @@ import java.util.Comparator;
  * so they must be equal on all replicas: they are constants of the store format, not configuration.
  */
 public final class StoreLimits {
+    /** The first store format in which a group can be encrypted. */
+    public static final int ENCRYPTION_FORMAT = 7;
+
     /** Fits a bucket name and an S3 key of 1024 bytes, and the longer keys of uploads under way. */
     public static final int MAX_KEY_BYTES = 1280;
 

@@ -56,6 +56,7 @@ final class Housekeeping implements AutoCloseable {
         everyMillis(1000, "checking free space and failed replicas", this::checkReplicas);
         everyMillis(1000, "reconnecting to other nodes", peers::reconnect);
         everyMillis(1000, "looking up the addresses of other nodes", raft::checkPeerAddresses);
+        everyMillis(500, "asking for the keys of locked replicas", raft.encrypted()::maintain);
         everyMillis(1000, "downloading missing extents", this::repair);
         everyMillis(5000, "freeing extents", this::freeExtents);
         everyMillis(5000, "checking for superseded groups", raft::checkSupersession);

@@ -20,6 +20,7 @@ import io.moorage.node.scrub.Scrubber;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
+import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.ScrubInfo;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -56,6 +57,22 @@ final class NodeMetrics implements AutoCloseable {
                 .register(registry);
         Gauge.builder("moorage.disk.full", space, s -> s.isFull() ? 1 : 0).register(registry);
         sum("moorage.replicas", "replicas on this node", replica -> 1);
+        Gauge.builder(
+                        "moorage.replicas.locked",
+                        raft,
+                        host -> host.stopped().status().values().stream()
+                                .filter(status -> status.state() == ReplicaState.REPLICA_STATE_LOCKED)
+                                .count())
+                .description("encrypted replicas that wait for their key")
+                .register(registry);
+        sum(
+                "moorage.replicas.key.problems",
+                "running replicas whose wrapping key the operator cannot use",
+                replica -> replica.keys()
+                                .filter(keys -> !keys.getNotes().getProblem().isEmpty())
+                                .isPresent()
+                        ? 1
+                        : 0);
         sum("moorage.extents.missing", "extents to download from other members", Replica::missingExtents);
         sum(
                 "moorage.extents.live.bytes",

@@ -8,6 +8,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.moorage.node.config.NodeConfig;
 import io.moorage.node.disk.DiskSpace;
 import io.moorage.node.disk.StorageDirectory;
+import io.moorage.node.encryption.NodeKeys;
 import io.moorage.node.extent.Disk;
 import io.moorage.node.extent.ExtentStore;
 import io.moorage.node.kv.CachedKeyValueStore.ValueCache;
@@ -110,7 +111,8 @@ public final class StorageNode implements AutoCloseable {
                     disk,
                     maintenance,
                     transfers,
-                    peers);
+                    peers,
+                    new NodeKeys(directory::group));
             Checkpoints checkpoints = part(new Checkpoints(directory.root().resolve("checkpoints")));
             raft = part(new RaftHost(config, directory, resources, tls));
             raft.start();

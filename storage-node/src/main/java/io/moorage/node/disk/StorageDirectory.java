@@ -21,7 +21,8 @@ import java.util.UUID;
  * node.json              format version, node name, incarnation
  * lock                   locked by the process that uses the directory
  * raft/{group}/          Raft log of each replica
- * groups/{group}/        state and extents of each replica
+ * groups/{group}/        state, extents and wrapped keys of each replica
+ * locked/{group}/        Raft log of an encrypted replica, only while the node starts
  * removed/               Raft logs that Ratis moved away when their groups were removed
  * successions/{group}    id of the group that replaced a group without a majority
  * superseded/{group}/    replica of such a group that was not used for the replacement; kept for manual inspection

@@ -26,7 +26,7 @@ public interface KeyValueStore extends KeyValueReader, AutoCloseable {
     final class StoreIoException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        StoreIoException(String message, Throwable cause) {
+        public StoreIoException(String message, Throwable cause) {
             super(message, cause);
         }
     }

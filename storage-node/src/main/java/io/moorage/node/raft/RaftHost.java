@@ -7,8 +7,10 @@ import io.moorage.node.raft.group.LeaderWatch;
 import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.group.Proposer;
 import io.moorage.node.raft.group.ReplicaStatus;
+import io.moorage.node.raft.log.LockedLogs;
 import io.moorage.node.raft.log.LogInspection;
 import io.moorage.node.raft.log.LogReader;
+import io.moorage.node.raft.membership.EncryptedReplicas;
 import io.moorage.node.raft.membership.GroupMembership;
 import io.moorage.node.raft.membership.MajorityCheck;
 import io.moorage.node.raft.membership.StoppedReplicas;
@@ -24,11 +26,13 @@ import io.moorage.node.replica.StateDirectory;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.rpc.PeerClient.PreVote;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.PreVoteRequest;
 import io.moorage.protocol.v1.ReadLogRequest;
 import io.moorage.protocol.v1.ReadLogResponse;
+import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.Result;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -72,6 +76,8 @@ public final class RaftHost implements AutoCloseable {
     private final LogInspection inspection;
     private final StoppedReplicas stopped;
     private final GroupMembership membership;
+    private final EncryptedReplicas encrypted;
+    private final SupersededGroups superseded;
     private final QuorumLossRecovery recovery;
     private final SupersessionCheck supersession;
     private final FormatUpgrade formatUpgrade;
@@ -81,13 +87,16 @@ public final class RaftHost implements AutoCloseable {
     /** @param identity certificate of this node; null without TLS */
     public RaftHost(NodeConfig config, StorageDirectory directory, ReplicaResources resources, TlsIdentity identity)
             throws IOException {
-        SupersededGroups superseded = new SupersededGroups(directory);
+        LockedLogs lockedLogs = new LockedLogs(directory);
+        lockedLogs.restore();
+        this.superseded = new SupersededGroups(directory);
         this.groups = new LocalGroups(config, directory, resources, superseded::predecessors);
         superseded.finishMoves(groups.self());
         this.supersession = new SupersessionCheck(resources.peers(), superseded);
         supersession.beforeStart(directory.raft(), groups.self());
         this.inspection = new LogInspection(
                 directory.raft(), group -> new StateDirectory(directory.group(group), resources).appliedIndex());
+        List<UUID> locked = lockedLogs.hide(resources.keys());
         Map<UUID, String> damaged = inspection.run();
         this.server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(groups.nodeId()))
@@ -96,6 +105,7 @@ public final class RaftHost implements AutoCloseable {
                 .setStateMachineRegistry(groups::newStateMachine)
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .build();
+        lockedLogs.restore();
         this.client = new RatisClient(server);
         this.peerAddresses = new PeerAddressWatch(server);
         groups.connect(client);
@@ -108,6 +118,11 @@ public final class RaftHost implements AutoCloseable {
                 client,
                 new MajorityCheck(resources.peers()),
                 superseded::contains);
+        this.encrypted =
+                new EncryptedReplicas(groups, stopped, membership, directory, resources, SupersededGroups::readMembers);
+        for (UUID group : locked) {
+            encrypted.lock(group);
+        }
         this.formatUpgrade =
                 new FormatUpgrade(groups, resources.peers(), config.storage().maxFormat());
         this.leaderWatch = new LeaderWatch(
@@ -138,6 +153,25 @@ public final class RaftHost implements AutoCloseable {
     /** Replicas on this node that take no part in their groups. */
     public StoppedReplicas stopped() {
         return stopped;
+    }
+
+    /** Describes the replicas that take no part in their groups. */
+    public List<ReplicaInfo> describeStopped() {
+        List<ReplicaInfo> all = new ArrayList<>();
+        stopped.status().forEach((group, status) -> {
+            ReplicaInfo.Builder info = ReplicaInfo.newBuilder()
+                    .setGroupId(GroupId.bytes(group))
+                    .setState(status.state())
+                    .setReason(status.reason());
+            superseded.predecessors(group).forEach(former -> info.addPredecessors(GroupId.bytes(former)));
+            encrypted.describe(group, info);
+            all.add(info.build());
+        });
+        return all;
+    }
+
+    public EncryptedReplicas encrypted() {
+        return encrypted;
     }
 
     public GroupMembership membership() {
@@ -203,7 +237,8 @@ public final class RaftHost implements AutoCloseable {
     /** Returns committed commands of a volume from this replica's log. */
     public ReadLogResponse readLog(UUID group, ReadLogRequest request) {
         long applied = groups.replica(group).store().position().index();
-        return LogReader.read(groups.division(group).getRaftLog(), applied, request);
+        return LogReader.read(
+                groups.division(group).getRaftLog(), groups.replica(group).logCipher(), applied, request);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.moorage.node.replica;
 
+import io.moorage.node.encryption.LogCipher;
 import io.moorage.node.extent.ExtentException;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentReader;
@@ -11,12 +12,16 @@ import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.StoreView;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.ReplicaKeys;
 import io.moorage.protocol.v1.ReplicaState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -51,6 +56,7 @@ public final class Replica {
     private final Path directory;
     private final ReplicaResources resources;
     private final StateDirectory stateDirectory;
+    private final LogCipher logCipher;
     private final PeerDownloads peers;
     private final ExtentReconciler reconciler;
     private final ReplicaLifecycle lifecycle = new ReplicaLifecycle();
@@ -70,6 +76,7 @@ public final class Replica {
         this.directory = directory;
         this.resources = resources;
         this.stateDirectory = new StateDirectory(directory, resources);
+        this.logCipher = new LogCipher(resources.keys(), group);
         this.peers = new PeerDownloads(group, members, resources.peers());
         this.reconciler = new ExtentReconciler(group, directory, resources, peers, this::readNow, lifecycle::isWorking);
     }
@@ -78,7 +85,23 @@ public final class Replica {
         return group;
     }
 
+    public LogCipher logCipher() {
+        return logCipher;
+    }
+
+    /** Returns the key ring, and which keys the log and the state need; empty unless the group is, was or will be encrypted. */
+    public Optional<ReplicaKeys> keys() {
+        if (!resources.keys().contains(group)) {
+            return Optional.empty();
+        }
+        Set<Long> used = new TreeSet<>(logCipher.usedIds());
+        used.add(stateDirectory.keyId());
+        return Optional.of(
+                resources.keys().of(group).toBuilder().addAllUsedIds(used).build());
+    }
+
     public void open() throws IOException {
+        resources.keys().load(group);
         Files.createDirectories(directory);
         store = stateDirectory.open();
         extents = resources.openExtents(directory.resolve("extents"));

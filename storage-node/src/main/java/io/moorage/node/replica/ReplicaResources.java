@@ -1,5 +1,6 @@
 package io.moorage.node.replica;
 
+import io.moorage.node.encryption.NodeKeys;
 import io.moorage.node.extent.Disk;
 import io.moorage.node.extent.ExtentStore;
 import io.moorage.node.kv.CachedKeyValueStore.ValueCache;
@@ -32,7 +33,8 @@ public record ReplicaResources(
         Disk disk,
         Executor maintenance,
         Executor transfers,
-        PeerClient peers) {
+        PeerClient peers,
+        NodeKeys keys) {
 
     ExtentStore openExtents(Path directory) throws IOException {
         return ExtentStore.open(directory, extentOptions, clock, syncer, disk, rocks);

@@ -1,14 +1,18 @@
 package io.moorage.node.replica;
 
 import io.moorage.node.disk.DurableFiles;
+import io.moorage.node.encryption.SealedStore;
 import io.moorage.node.kv.CachedKeyValueStore;
+import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.StoreView;
+import io.moorage.protocol.DataKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Optional;
 
 /**
  * The state of a replica on disk, a RocksDB store:
@@ -16,6 +20,7 @@ import java.nio.file.StandardCopyOption;
  * <pre>
  * state/      the current state
  * incoming/   a copy from another member that is not complete
+ * rewritten/  a copy with another key that is not complete
  * ready/      a complete copy, which replaces state/ when the state is opened next
  * </pre>
  */
@@ -23,19 +28,23 @@ public final class StateDirectory {
     private final Path current;
     private final Path incoming;
     private final Path ready;
+    private final Path rewritten;
     private final ReplicaResources resources;
+    private volatile long keyId;
 
     /** @param replica directory of the replica */
     public StateDirectory(Path replica, ReplicaResources resources) {
         this.current = replica.resolve("state");
         this.incoming = replica.resolve("incoming");
         this.ready = replica.resolve("ready");
+        this.rewritten = replica.resolve("rewritten");
         this.resources = resources;
     }
 
     /** Applied log index of a closed replica; -1 if it has no state. */
     public long appliedIndex() throws IOException {
-        if (!Files.exists(current)) {
+        // With ready/, a crash may have left state/ half deleted.
+        if (!Files.exists(current) || Files.exists(ready)) {
             return -1;
         }
         try (GroupStore store = open(current)) {
@@ -64,7 +73,39 @@ public final class StateDirectory {
             Files.move(ready, current, StandardCopyOption.ATOMIC_MOVE);
         }
         DurableFiles.deleteTree(incoming);
+        DurableFiles.deleteTree(rewritten);
         return open(current);
+    }
+
+    /** Id of the key of the state that was opened last, or {@link DataKey#PLAIN}. */
+    long keyId() {
+        return keyId;
+    }
+
+    /** Approximate size of the state on disk. */
+    public long bytes() throws IOException {
+        try (var files = Files.list(current)) {
+            return files.mapToLong(file -> file.toFile().length()).sum();
+        }
+    }
+
+    /** Copies the state of a closed replica to ready/ with another key, unless it has that one. @param key empty: decrypts it */
+    public void rewrite(Optional<DataKey> key) throws IOException {
+        open().close();
+        if (keyId == key.map(DataKey::id).orElse(DataKey.PLAIN)) {
+            return;
+        }
+        try {
+            try (KeyValueStore source = openRecords(current);
+                    KeyValueStore target = RocksKeyValueStore.open(rewritten, resources.rocks())) {
+                SealedStore.copy(
+                        source,
+                        key.map(present -> SealedStore.open(target, present)).orElse(target));
+            }
+            DurableFiles.move(rewritten, ready);
+        } finally {
+            DurableFiles.deleteTree(rewritten);
+        }
     }
 
     /**
@@ -95,10 +136,28 @@ public final class StateDirectory {
     }
 
     private GroupStore open(Path directory) throws IOException {
-        RocksKeyValueStore stored = RocksKeyValueStore.open(directory, resources.rocks());
+        KeyValueStore stored = openRecords(directory);
         try {
             return new GroupStore(new CachedKeyValueStore(stored, resources.recent()));
         } catch (GroupStore.IncompatibleFormatException e) {
+            throw new IOException(directory + ": " + e.getMessage(), e);
+        }
+    }
+
+    private KeyValueStore openRecords(Path directory) throws IOException {
+        KeyValueStore stored = RocksKeyValueStore.open(directory, resources.rocks());
+        try {
+            long id = SealedStore.keyId(stored);
+            if (directory.equals(current)) {
+                keyId = id;
+            }
+            return resources
+                    .keys()
+                    .key(id)
+                    .map(key -> SealedStore.open(stored, key))
+                    .orElse(stored);
+        } catch (RuntimeException e) {
+            stored.close();
             throw new IOException(directory + ": " + e.getMessage(), e);
         }
     }

@@ -76,7 +76,7 @@ public final class Scrubber implements AutoCloseable {
             progress = progress != null && progress.isRunning()
                     ? progress.withDue(dueMs)
                     : ScrubProgress.begin(dueMs, now);
-            progress.save(file);
+            save();
             notifyAll();
         }
         return progress.toProto();
@@ -192,7 +192,11 @@ public final class Scrubber implements AutoCloseable {
 
     private synchronized void save() throws IOException {
         if (progress != null) {
-            progress.save(file);
+            Cursor at = progress.cursor();
+            // The key of a record may contain a name. After a restart, the family is read from its beginning.
+            boolean isSecret =
+                    at != null && at.family() != null && raft.encrypted().keys().contains(at.group());
+            (isSecret ? progress.advance(new Cursor(at.group(), at.family(), new byte[0]), 0, 0) : progress).save(file);
         }
     }
 

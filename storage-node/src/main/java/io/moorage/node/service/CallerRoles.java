@@ -27,6 +27,7 @@ import javax.net.ssl.SSLSession;
 public final class CallerRoles implements ServerInterceptor {
     private static final Set<PeerRole> CLIENTS = Set.of(API, OPERATOR);
     private static final Set<PeerRole> NODES = Set.of(NODE);
+    private static final Set<PeerRole> KEY_HOLDERS = Set.of(NODE, OPERATOR);
     /** Roles that may call anything; TLS refuses the others. */
     public static final Set<PeerRole> ALL = Set.of(API, OPERATOR, NODE);
 
@@ -51,6 +52,12 @@ public final class CallerRoles implements ServerInterceptor {
             allow(NodeServiceGrpc.getTakeSnapshotMethod(), CLIENTS),
             allow(NodeServiceGrpc.getStartScrubMethod(), CLIENTS),
             allow(NodeServiceGrpc.getRecoverGroupMethod(), CLIENTS),
+            allow(NodeServiceGrpc.getGetKeysMethod(), KEY_HOLDERS),
+            allow(NodeServiceGrpc.getSetKeysMethod(), KEY_HOLDERS),
+            allow(NodeServiceGrpc.getRewriteReplicaMethod(), KEY_HOLDERS),
+            // API servers mark locked volumes as deleted.
+            allow(NodeServiceGrpc.getSetKeyNotesMethod(), CLIENTS),
+            allow(NodeServiceGrpc.getEraseReplicaMethod(), Set.of(OPERATOR)),
             allow(ReplicaServiceGrpc.getCurrentTermMethod(), NODES),
             allow(ReplicaServiceGrpc.getPreVoteMethod(), NODES),
             allow(ReplicaServiceGrpc.getOpenCheckpointMethod(), NODES),

@@ -1,17 +1,24 @@
 package io.moorage.node.service;
 
+import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import io.moorage.node.config.NodeConfig;
 import io.moorage.node.disk.DiskSpace;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.RaftHost;
+import io.moorage.node.rpc.CallException;
 import io.moorage.node.scrub.Scrubber;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CreateGroupRequest;
 import io.moorage.protocol.v1.CreateGroupResponse;
 import io.moorage.protocol.v1.DescribeRequest;
 import io.moorage.protocol.v1.DescribeResponse;
+import io.moorage.protocol.v1.EraseReplicaRequest;
+import io.moorage.protocol.v1.EraseReplicaResponse;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.GetKeysRequest;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.NodeServiceGrpc;
 import io.moorage.protocol.v1.NodeState;
@@ -23,12 +30,21 @@ import io.moorage.protocol.v1.RemoveGroupRequest;
 import io.moorage.protocol.v1.RemoveGroupResponse;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
+import io.moorage.protocol.v1.RewriteReplicaRequest;
+import io.moorage.protocol.v1.RewriteReplicaResponse;
+import io.moorage.protocol.v1.SetKeyNotesRequest;
+import io.moorage.protocol.v1.SetKeyNotesResponse;
+import io.moorage.protocol.v1.SetKeysRequest;
+import io.moorage.protocol.v1.SetKeysResponse;
 import io.moorage.protocol.v1.StartScrubRequest;
 import io.moorage.protocol.v1.StartScrubResponse;
 import io.moorage.protocol.v1.TakeSnapshotRequest;
 import io.moorage.protocol.v1.TakeSnapshotResponse;
 import io.moorage.protocol.v1.TransferLeadershipRequest;
 import io.moorage.protocol.v1.TransferLeadershipResponse;
+import io.moorage.protocol.v1.UnwrappedRing;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -73,16 +89,12 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
     public void describe(DescribeRequest request, StreamObserver<DescribeResponse> observer) {
         GrpcCalls.answer(executor, observer, () -> {
             DescribeResponse.Builder response = DescribeResponse.newBuilder().setNode(node());
-            for (UUID group : raft.groups()) {
-                response.addReplicas(replica(group));
-            }
-            raft.stopped()
-                    .status()
-                    .forEach((group, stopped) -> response.addReplicas(ReplicaInfo.newBuilder()
-                            .setGroupId(GroupId.bytes(group))
-                            .setState(stopped.state())
-                            .setReason(stopped.reason())));
-            return response.build();
+            // Stopped replicas are listed before and after, so that one that opens or stops meanwhile is not missed.
+            Map<ByteString, ReplicaInfo> replicas = new LinkedHashMap<>();
+            raft.describeStopped().forEach(stopped -> replicas.put(stopped.getGroupId(), stopped));
+            raft.groups().forEach(group -> replicas.computeIfAbsent(GroupId.bytes(group), id -> replica(group)));
+            raft.describeStopped().forEach(stopped -> replicas.put(stopped.getGroupId(), stopped));
+            return response.addAllReplicas(replicas.values()).build();
         });
     }
 
@@ -190,5 +202,48 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
                         .setGroupId(GroupId.bytes(raft.recovery()
                                 .recover(GrpcCalls.groupId(request.getGroupId()), request.getExcludedList())))
                         .build());
+    }
+
+    @Override
+    public void getKeys(GetKeysRequest request, StreamObserver<UnwrappedRing> observer) {
+        GrpcCalls.answer(observer, () -> raft.encrypted().keys().unwrap(GrpcCalls.groupId(request.getGroupId())));
+    }
+
+    @Override
+    public void setKeys(SetKeysRequest request, StreamObserver<SetKeysResponse> observer) {
+        GrpcCalls.answer(executor, observer, () -> {
+            if (config.storage().maxFormat() < StoreLimits.ENCRYPTION_FORMAT) {
+                throw CallException.refused(
+                        ErrorCode.ERROR_CODE_UNSAFE,
+                        "storage.max-format is " + config.storage().maxFormat() + "; encryption needs "
+                                + StoreLimits.ENCRYPTION_FORMAT);
+            }
+            raft.encrypted().setKeys(GrpcCalls.groupId(request.getGroupId()), request.getKeys());
+            return SetKeysResponse.getDefaultInstance();
+        });
+    }
+
+    @Override
+    public void setKeyNotes(SetKeyNotesRequest request, StreamObserver<SetKeyNotesResponse> observer) {
+        GrpcCalls.answer(executor, observer, () -> {
+            raft.encrypted().setNotes(GrpcCalls.groupId(request.getGroupId()), request.getNotes());
+            return SetKeyNotesResponse.getDefaultInstance();
+        });
+    }
+
+    @Override
+    public void rewriteReplica(RewriteReplicaRequest request, StreamObserver<RewriteReplicaResponse> observer) {
+        GrpcCalls.answer(executor, observer, () -> {
+            raft.encrypted().rewrite(GrpcCalls.groupId(request.getGroupId()), request.getMinIndex());
+            return RewriteReplicaResponse.getDefaultInstance();
+        });
+    }
+
+    @Override
+    public void eraseReplica(EraseReplicaRequest request, StreamObserver<EraseReplicaResponse> observer) {
+        GrpcCalls.answer(executor, observer, () -> {
+            raft.encrypted().erase(GrpcCalls.groupId(request.getGroupId()));
+            return EraseReplicaResponse.getDefaultInstance();
+        });
     }
 }

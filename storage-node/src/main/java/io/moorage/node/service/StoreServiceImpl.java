@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import io.moorage.node.disk.DiskSpace;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.replica.Replica;
+import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.HistoryReader;
 import io.moorage.node.store.StoreView;
 import io.moorage.node.store.StoreView.EntryPage;
@@ -19,6 +20,7 @@ import io.moorage.protocol.v1.Call;
 import io.moorage.protocol.v1.CallBatch;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListRequest;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ListVersionsRequest;
@@ -101,6 +103,14 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         UUID group = GrpcCalls.groupId(request.getGroupId());
         CommandValidator.check(request.getCommand());
         raft.formatUpgrade().check(group, request.getCommand());
+        if (request.getCommand().hasHoldExtents()
+                && !request.getCommand().getHoldExtents().getReferenced()
+                && raft.encrypted().keys().contains(group)) {
+            // They would be lost with the key of this group.
+            throw CallException.refused(
+                    ErrorCode.ERROR_CODE_UNAVAILABLE,
+                    "it is encrypted now, and stores nothing for other volumes; repeat the upload");
+        }
         // Only the leader checks its disk: other members answer NOT_LEADER.
         if (takesSpace(request.getCommand()) && raft.isLeader(group)) {
             if (bringsData(request.getCommand())) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.moorage.node.encryption.NodeKeys;
 import io.moorage.node.extent.Disk;
 import io.moorage.node.extent.ExtentStore;
 import io.moorage.node.kv.CachedKeyValueStore.ValueCache;
@@ -58,7 +59,8 @@ class ReplicaTest {
                         Disk.SYSTEM,
                         ForkJoinPool.commonPool(),
                         here,
-                        peers),
+                        peers,
+                        new NodeKeys(group -> directory)),
                 List::of);
         replica.open();
     }

@@ -3,6 +3,7 @@ package io.moorage.node.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.moorage.node.encryption.SealedStore;
 import io.moorage.node.kv.CachedKeyValueStore;
 import io.moorage.node.kv.CachedKeyValueStore.ValueCache;
 import io.moorage.node.kv.Family;
@@ -13,6 +14,7 @@ import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.node.store.StoreView.EntryPage;
 import io.moorage.node.store.command.Versions;
+import io.moorage.protocol.DataKey;
 import io.moorage.protocol.v1.Barrier;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -50,9 +52,16 @@ class GroupStoreProperties {
     private final ValueCache recent = new ValueCache(2000);
 
     @Property(tries = 400)
-    void resultsAndContentsEqualTheModels(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
+    void resultsAndContentsEqualTheModels(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed)
+            throws IOException {
         FileCommands commands = new FileCommands(seed);
-        GroupStore store = new GroupStore(StoreFormatTest.emptyStore(4));
+        KeyValueStore records = StoreFormatTest.emptyStore(4);
+        if (seed % 5 == 0) {
+            KeyValueStore plain = records;
+            records = SealedStore.open(new MemoryKeyValueStore(), DataKey.random());
+            SealedStore.copy(plain, records);
+        }
+        GroupStore store = new GroupStore(records);
         FileModel model = new FileModel();
         commands.createVolume(store);
         TreeMap<Long, Long> versionByTime = new TreeMap<>();
@@ -101,7 +110,8 @@ class GroupStoreProperties {
         MemoryKeyValueStore restarted = new MemoryKeyValueStore();
         Path directory = Files.createTempDirectory("moorage-store");
         try (RocksResources resources = new RocksResources(4 << 20, 4 << 20);
-                KeyValueStore rocks = RocksKeyValueStore.open(directory, resources)) {
+                KeyValueStore stored = RocksKeyValueStore.open(directory, resources)) {
+            KeyValueStore rocks = seed % 2 == 0 ? stored : SealedStore.open(stored, DataKey.random());
             GroupStore first = new GroupStore(straight);
             GroupStore second = new GroupStore(new CachedKeyValueStore(restarted, recent));
             GroupStore third = new GroupStore(new CachedKeyValueStore(rocks, recent));

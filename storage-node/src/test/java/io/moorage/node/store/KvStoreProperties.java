@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.moorage.node.encryption.SealedStore;
 import io.moorage.node.kv.CachedKeyValueStore;
 import io.moorage.node.kv.CachedKeyValueStore.ValueCache;
 import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.DataKey;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeFeed;
@@ -46,6 +49,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.UnaryOperator;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.LongRange;
@@ -94,8 +98,10 @@ class KvStoreProperties {
         Random random = new Random(seed);
         MemoryKeyValueStore straight = new MemoryKeyValueStore();
         MemoryKeyValueStore restarted = new MemoryKeyValueStore();
+        DataKey key = DataKey.random();
+        UnaryOperator<KeyValueStore> form = stored -> seed % 2 == 0 ? stored : SealedStore.open(stored, key);
         GroupStore first = new GroupStore(straight);
-        GroupStore second = new GroupStore(new CachedKeyValueStore(restarted, recent));
+        GroupStore second = new GroupStore(new CachedKeyValueStore(form.apply(restarted), recent));
         KvModel model = new KvModel();
         List<CommandBatch> log = new ArrayList<>(List.of(createVolume()));
         for (int i = 0; i < ROUNDS; i++) {
@@ -112,7 +118,7 @@ class KvStoreProperties {
                 case 0 -> second.flush();
                 case 1 -> {
                     restarted = restarted.crash();
-                    second = new GroupStore(new CachedKeyValueStore(restarted, recent));
+                    second = new GroupStore(new CachedKeyValueStore(form.apply(restarted), recent));
                     for (int replay = 0; replay <= i; replay++) {
                         second.apply(1, replay, log.get(replay));
                     }
@@ -124,7 +130,7 @@ class KvStoreProperties {
         }
         assertThat(second.position()).isEqualTo(first.position());
         assertThat(second.nextLeaseEndMs()).isEqualTo(first.nextLeaseEndMs());
-        assertThat(GroupStoreProperties.dump(restarted)).isEqualTo(GroupStoreProperties.dump(straight));
+        assertThat(GroupStoreProperties.dump(form.apply(restarted))).isEqualTo(GroupStoreProperties.dump(straight));
     }
 
     private static void check(long seed, Command command, Result result, KvModel model) {

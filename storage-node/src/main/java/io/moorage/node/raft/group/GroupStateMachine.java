@@ -1,10 +1,12 @@
 package io.moorage.node.raft.group;
 
+import io.moorage.node.raft.log.LogRewrite;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.protocol.v1.CommandBatch;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -70,10 +72,11 @@ final class GroupStateMachine extends BaseStateMachine {
         super.initialize(server, groupId, storage);
         getLifeCycle().startAndTransition(() -> {
             replica.open();
+            LogRewrite.trackKeys(storage.getStorageDir().getRoot().toPath(), replica.logCipher());
             flusher = groups.newSnapshotFlusher(replica);
             adoptPosition();
             readIndex = groups.newReadIndex(replica.group());
-            proposer = groups.newProposer(groupId);
+            proposer = groups.newProposer(groupId, replica.logCipher());
         });
     }
 
@@ -148,9 +151,11 @@ final class GroupStateMachine extends BaseStateMachine {
             replica.waiters().pause();
         }
         try {
+            ByteBuffer data = logged.getLogData().asReadOnlyByteBuffer();
+            replica.logCipher().track(data);
             CommandBatch commands = proposed != null
                     ? proposed.commands()
-                    : CommandBatch.parseFrom(logged.getLogData().asReadOnlyByteBuffer());
+                    : CommandBatch.parseFrom(replica.logCipher().decrypt(data));
             ApplyOutcome outcome = replica.apply(entry.getTerm(), entry.getIndex(), commands);
             if (proposed != null) {
                 proposed.applied(outcome.results());

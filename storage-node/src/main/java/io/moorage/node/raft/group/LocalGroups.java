@@ -3,6 +3,7 @@ package io.moorage.node.raft.group;
 import com.google.protobuf.ByteString;
 import io.moorage.node.config.NodeConfig;
 import io.moorage.node.disk.StorageDirectory;
+import io.moorage.node.encryption.LogCipher;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.replica.ReplicaResources;
@@ -78,8 +79,8 @@ public final class LocalGroups implements AutoCloseable {
         return machine;
     }
 
-    Proposer newProposer(RaftGroupId group) {
-        return new Proposer(client, group, config.raft(), resources.clock(), resources.proposals(), timer);
+    Proposer newProposer(RaftGroupId group, LogCipher cipher) {
+        return new Proposer(client, group, cipher, config.raft(), resources.clock(), resources.proposals(), timer);
     }
 
     SnapshotFlusher newSnapshotFlusher(Replica replica) {

@@ -1,6 +1,7 @@
 package io.moorage.node.raft.group;
 
 import io.moorage.node.config.NodeConfig;
+import io.moorage.node.encryption.LogCipher;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.raft.ratis.RatisSettings;
 import io.moorage.node.rpc.CallException;
@@ -49,6 +50,7 @@ public final class Proposer {
 
     private final RatisClient client;
     private final RaftGroupId group;
+    private final LogCipher cipher;
     private final NodeConfig.Raft limits;
     private final InstantSource clock;
     private final Executor senders;
@@ -112,12 +114,14 @@ public final class Proposer {
     Proposer(
             RatisClient client,
             RaftGroupId group,
+            LogCipher cipher,
             NodeConfig.Raft limits,
             InstantSource clock,
             Executor senders,
             ScheduledExecutorService timer) {
         this.client = client;
         this.group = group;
+        this.cipher = cipher;
         this.limits = limits;
         this.clock = clock;
         this.senders = senders;
@@ -135,7 +139,8 @@ public final class Proposer {
      */
     public CompletableFuture<Result> propose(Command command, long deadlineNanos) {
         int bytes = command.getSerializedSize() + OVERHEAD_BYTES;
-        if (bytes > RatisSettings.MAX_ENTRY_BYTES - 1024) {
+        // Leaves room for the header of the entry, and for encryption.
+        if (bytes > RatisSettings.MAX_ENTRY_BYTES - 4096) {
             return CompletableFuture.failedFuture(CallException.refused(
                     ErrorCode.ERROR_CODE_TOO_LARGE,
                     "the command has " + bytes + " bytes, and a log entry holds at most "
@@ -263,7 +268,8 @@ public final class Proposer {
         long began = System.nanoTime();
         CompletableFuture<RaftClientReply> reply;
         try {
-            ByteString entry = UnsafeByteOperations.unsafeWrap(batch.commands().toByteArray());
+            ByteString entry = UnsafeByteOperations.unsafeWrap(
+                    cipher.encrypt(batch.commands().toByteArray()));
             reply = client.append(group, clientId, callId, entry);
         } catch (Exception e) {
             reply = CompletableFuture.failedFuture(e);

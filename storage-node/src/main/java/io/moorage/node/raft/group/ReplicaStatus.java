@@ -59,6 +59,7 @@ public record ReplicaStatus(
                 .addAllMembers(members)
                 .setMissingExtents(replica.missingExtents())
                 .setReclaimableBytes(replica.reclaimableBytes());
+        replica.keys().ifPresent(status::setKeys);
         setState(status, division, replica, members);
         if (!info.isAlive() || !replica.failure().isEmpty()) {
             // The log is closed and cannot be read.
@@ -86,7 +87,7 @@ public record ReplicaStatus(
         long entries = 0;
         long bytes = 0;
         boolean hasSystemVolume = false;
-        boolean isDedicated = false;
+        boolean isDedicated = status.hasKeys();
         int wantedReplicas = 0;
         try (Replica.Reading reading = replica.readNow()) {
             List<Volume> volumes = reading.view().volumes();

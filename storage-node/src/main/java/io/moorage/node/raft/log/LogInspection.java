@@ -29,7 +29,7 @@ public final class LogInspection {
     /** Suffix of the file, beside a group's log, with the last log index at an orderly stop. */
     private static final String END = ".end";
 
-    private static final String QUARANTINED = ".damaged";
+    static final String QUARANTINED = ".damaged";
     private static final String OPEN_SEGMENT = "log_inprogress_";
 
     /** Returns the index up to which a group's state is durable; -1 if there is no state. */
@@ -99,6 +99,11 @@ public final class LogInspection {
         return logs.resolve(group + QUARANTINED);
     }
 
+    /** Checks a log that {@link #run} did not see, and cuts off a torn write. Returns what is wrong with it; empty if it can be used. */
+    public String inspect(UUID group) throws IOException {
+        return inspect(group, logs.resolve(group.toString()));
+    }
+
     /** Checks a log and cuts off a torn write. Returns what is wrong with it; empty if it can be used. */
     private String inspect(UUID group, Path log) throws IOException {
         long recordedEnd = takeEnd(group);
@@ -152,7 +157,9 @@ public final class LogInspection {
     public void recordEnds() throws IOException {
         for (Path directory : list(logs)) {
             Path current = directory.resolve("current");
-            if (directory.toString().endsWith(QUARANTINED) || !Files.isDirectory(current)) {
+            // The end of a log that stayed locked is still recorded.
+            boolean isRecorded = Files.exists(logs.resolve(directory.getFileName() + END));
+            if (isRecorded || directory.toString().endsWith(QUARANTINED) || !Files.isDirectory(current)) {
                 continue;
             }
             for (Path file : list(current)) {
@@ -193,7 +200,7 @@ public final class LogInspection {
         Files.deleteIfExists(logs.resolve(group + END));
     }
 
-    private static List<Path> list(Path directory) throws IOException {
+    static List<Path> list(Path directory) throws IOException {
         try (var entries = Files.list(directory)) {
             return entries.sorted().toList();
         }

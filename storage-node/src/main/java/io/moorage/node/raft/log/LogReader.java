@@ -1,6 +1,6 @@
 package io.moorage.node.raft.log;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import io.moorage.node.encryption.LogCipher;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
@@ -11,6 +11,7 @@ import io.moorage.protocol.v1.Failure;
 import io.moorage.protocol.v1.LoggedCommand;
 import io.moorage.protocol.v1.ReadLogRequest;
 import io.moorage.protocol.v1.ReadLogResponse;
+import java.io.IOException;
 import org.apache.ratis.proto.RaftProtos;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
@@ -28,7 +29,7 @@ public final class LogReader {
      * @param applied the applied log index; later entries are left out
      * @throws Refusal INVALID_ARGUMENT, or COMPACTED with the oldest version in the log
      */
-    public static ReadLogResponse read(RaftLog log, long applied, ReadLogRequest request) {
+    public static ReadLogResponse read(RaftLog log, LogCipher cipher, long applied, ReadLogRequest request) {
         if (request.getLimit() < 1 || request.getLimit() > MAX_LIMIT) {
             throw Refusal.invalid("limit is " + request.getLimit() + "; it must be 1 to " + MAX_LIMIT);
         }
@@ -50,7 +51,7 @@ public final class LogReader {
             if (!entry.hasStateMachineLogEntry()) {
                 continue;
             }
-            CommandBatch batch = parse(entry);
+            CommandBatch batch = parse(entry, cipher);
             scanned += batch.getSerializedSize();
             for (int i = 0; i < batch.getCommandsCount(); i++) {
                 long version = Versions.of(index, i);
@@ -89,11 +90,11 @@ public final class LogReader {
         }
     }
 
-    private static CommandBatch parse(RaftProtos.LogEntryProto entry) {
+    private static CommandBatch parse(RaftProtos.LogEntryProto entry, LogCipher cipher) {
         try {
             return CommandBatch.parseFrom(
-                    entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
-        } catch (InvalidProtocolBufferException e) {
+                    cipher.decrypt(entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer()));
+        } catch (IOException e) {
             throw CallException.uncertain(
                     ErrorCode.ERROR_CODE_CORRUPT, "log entry " + entry.getIndex() + " is not a batch of commands", e);
         }

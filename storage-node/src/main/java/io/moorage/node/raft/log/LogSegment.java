@@ -25,7 +25,7 @@ import java.util.zip.CRC32C;
  */
 final class LogSegment {
     private static final int SECTOR_BYTES = 512;
-    private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
+    static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
 
     enum State {
         /** All entries are valid. */

@@ -1,5 +1,7 @@
 package io.moorage.node.raft.membership;
 
+import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.group.LocalGroups;
@@ -8,10 +10,14 @@ import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.replica.StateDirectory;
 import io.moorage.node.rpc.CallException;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.FollowerProgress;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.NodeServiceGrpc;
 import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.protocol.v1.RewriteReplicaRequest;
+import io.moorage.protocol.v1.SetKeysRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
@@ -210,6 +217,9 @@ public final class GroupMembership {
         if (!nextIds.contains(groups.nodeId()) && division.getInfo().isLeader()) {
             transferBeforeLeaving(group, nextIds);
         }
+        members.stream()
+                .filter(member -> !currentIds.contains(member.getNodeId()))
+                .forEach(member -> shareKeys(group, member));
         RaftClientReply reply = client.setConfiguration(
                 group,
                 SetConfigurationRequest.Arguments.newBuilder()
@@ -220,6 +230,27 @@ public final class GroupMembership {
                         .build());
         RatisClient.check(group, reply);
         LOG.info("group {}: the members are now {}", group, nextIds);
+    }
+
+    /** Encrypts the empty replica of a new member before it gets any data. A node of an earlier release fails here, and is not added. */
+    private void shareKeys(UUID group, Member member) {
+        if (!resources.keys().contains(group)) {
+            return;
+        }
+        ByteString id = GroupId.bytes(group);
+        var node = NodeServiceGrpc.newBlockingStub(resources.peers().channel(member.getServiceAddress()))
+                .withDeadlineAfter(1, TimeUnit.MINUTES);
+        try {
+            node.setKeys(SetKeysRequest.newBuilder()
+                    .setGroupId(id)
+                    .setKeys(resources.keys().unwrap(group))
+                    .build());
+            node.rewriteReplica(
+                    RewriteReplicaRequest.newBuilder().setGroupId(id).build());
+        } catch (StatusRuntimeException e) {
+            throw unsafe("group " + group + " is encrypted, and " + member.getNodeId() + " does not take its keys: "
+                    + e.getMessage());
+        }
     }
 
     /**

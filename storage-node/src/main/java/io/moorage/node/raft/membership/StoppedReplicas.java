@@ -1,11 +1,15 @@
 package io.moorage.node.raft.membership;
 
 import io.moorage.node.disk.DurableFiles;
+import io.moorage.node.extent.Disk;
 import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.log.LogInspection;
 import io.moorage.node.raft.ratis.RatisClient;
+import io.moorage.node.rpc.CallException;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaState;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -24,6 +28,8 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *                ┌──▶ OUT_OF_SPACE ──(enough space; back-off 2 s, doubling to 1 min)──┐
  *  LocalGroups ──┼──▶ FAILED ────────(restart of the node)────────────────────────────┼──▶ LocalGroups
+ *                ├──▶ LOCKED ────────(data keys from a member or the operator)────────┤
+ *                ├──▶ REWRITING ─────(log and state have the new key)─────────────────┤
  *                └──▶ DAMAGED ───────(rebuilt from the other members)─────────────────┘
  * </pre>
  *
@@ -35,11 +41,15 @@ public final class StoppedReplicas {
     private static final long FIRST_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    private enum Cause {
+    enum Cause {
         /** The log or the state cannot be written, or the replica is being removed. The next start of the node opens it again. */
         FAILED,
         /** Opens again when there is space. */
         OUT_OF_SPACE,
+        /** Opens again when it has its data keys. */
+        LOCKED,
+        /** Its files are being rewritten with another key. */
+        REWRITING,
         /** Lacks data that it has acknowledged, so it must not open again. */
         DAMAGED
     }
@@ -60,7 +70,7 @@ public final class StoppedReplicas {
         }
     }
 
-    /** @param state FAILED or DAMAGED */
+    /** @param state FAILED, DAMAGED, LOCKED or REWRITING */
     public record Status(ReplicaState state, String reason) {}
 
     private final RatisClient client;
@@ -82,9 +92,12 @@ public final class StoppedReplicas {
         stopped.forEach((group, each) -> all.put(
                 group,
                 new Status(
-                        each.cause == Cause.DAMAGED
-                                ? ReplicaState.REPLICA_STATE_DAMAGED
-                                : ReplicaState.REPLICA_STATE_FAILED,
+                        switch (each.cause) {
+                            case DAMAGED -> ReplicaState.REPLICA_STATE_DAMAGED;
+                            case LOCKED -> ReplicaState.REPLICA_STATE_LOCKED;
+                            case REWRITING -> ReplicaState.REPLICA_STATE_REWRITING;
+                            case FAILED, OUT_OF_SPACE -> ReplicaState.REPLICA_STATE_FAILED;
+                        },
                         each.reason)));
         return all;
     }
@@ -114,6 +127,42 @@ public final class StoppedReplicas {
             LOG.error("group {}: stopping this node's replica: {}", group, reason);
             stopped.put(group, Stopped.now(cause, reason));
             groups.stop(group);
+        }
+    }
+
+    boolean is(UUID group, Cause cause) {
+        Stopped replica = stopped.get(group);
+        return replica != null && replica.cause == cause;
+    }
+
+    /** Stops a replica if it runs, and sets the cause. A damaged one stays damaged. */
+    synchronized void suspend(UUID group, Cause cause, String reason) throws IOException {
+        if (!is(group, Cause.DAMAGED) && !is(group, cause)) {
+            LOG.info("group {}: this node's replica is stopped: {}", group, reason);
+            stopped.put(group, Stopped.now(cause, reason));
+            if (groups.contains(group)) {
+                groups.stop(group);
+            }
+        }
+    }
+
+    /** Checks the log of a suspended replica as a start of the node does, and opens it. */
+    synchronized void resume(UUID group) {
+        try {
+            String problem = inspection.inspect(group);
+            if (problem.isEmpty()) {
+                open(group);
+            } else {
+                stopDamaged(group, problem);
+            }
+        } catch (IOException | RuntimeException e) {
+            LOG.error("group {}: cannot open this node's replica", group, e);
+            groups.discard(group);
+            stopped.put(
+                    group,
+                    Stopped.now(
+                            Disk.isFull(e) ? Cause.OUT_OF_SPACE : Cause.FAILED,
+                            "it could not be opened: " + e.getMessage()));
         }
     }
 
@@ -160,12 +209,34 @@ public final class StoppedReplicas {
      * @param data directory of its state and extents
      */
     synchronized void delete(UUID group, Path data) throws IOException {
+        checkNotRewriting(group);
         if (contains(group)) {
             inspection.quarantine(group);
             DurableFiles.deleteTree(data);
             inspection.deleteQuarantined(group);
             stopped.remove(group);
             LOG.info("group {}: deleted a stopped replica", group);
+        }
+    }
+
+    /** Deletes a locked replica. Its keys go last: after a crash, their notes still say that it can be erased. */
+    synchronized void erase(UUID group, Path data) throws IOException {
+        checkNotRewriting(group);
+        stopDamaged(group, "it is being erased");
+        try (var parts = Files.list(data)) {
+            for (Path part : parts.filter(Files::isDirectory).toList()) {
+                DurableFiles.deleteTree(part);
+            }
+        }
+        inspection.deleteQuarantined(group);
+        delete(group, data);
+    }
+
+    private void checkNotRewriting(UUID group) {
+        if (is(group, Cause.REWRITING)) {
+            throw CallException.refused(
+                    ErrorCode.ERROR_CODE_UNAVAILABLE,
+                    "the replica of group " + group + " is being rewritten; try again later");
         }
     }
 

@@ -158,7 +158,7 @@ public final class SupersededGroups {
     }
 
     /** Reads the members from a closed log: those of the latest membership that was committed here, or none. */
-    static List<Member> readMembers(Path log) throws IOException {
+    public static List<Member> readMembers(Path log) throws IOException {
         Path file = log.resolve("current").resolve(CONFIGURATION);
         List<Member> members = new ArrayList<>();
         if (Files.exists(file)) {

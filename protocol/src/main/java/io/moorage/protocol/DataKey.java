@@ -1,0 +1,152 @@
+package io.moorage.protocol;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.crypto.AEADBadTagException;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * A key of 256 bits that seals messages with AES-256-GCM. A sealed message is:
+ *
+ * <pre>
+ * salt (12 bytes) | counter (4 bytes) | frames of up to 64 KiB, each followed by its tag (16 bytes)
+ * </pre>
+ *
+ * <p>Several nodes use one key for years, which is too many messages for random nonces (NIST SP 800-38D, section 8.3). So each instance
+ * draws a salt, derives a subkey from it with HMAC-SHA256, and counts its messages. It draws the next salt after about 4 GiB. The nonce
+ * consists of the counter, the number of the frame and a mark of the last frame, so frames cannot be reordered or cut off (STREAM, Hoang
+ * et al. 2015). There are frames because JDK 17 is 25 times slower for long messages. Thread-safe.
+ */
+public final class DataKey {
+    public static final int BYTES = 32;
+
+    /** Takes the place of a key's id for data that is not encrypted. */
+    public static final long PLAIN = 0;
+
+    private static final int SALT_BYTES = 12;
+    private static final int HEADER_BYTES = SALT_BYTES + Integer.BYTES;
+    private static final int TAG_BYTES = 16;
+    private static final int FRAME_BYTES = 64 << 10;
+    private static final long SUBKEY_LIMIT_BYTES = 4L << 30;
+    private static final int MAX_CACHED_SUBKEYS = 1024;
+    private static final SecureRandom RANDOM = new SecureRandom();
+    private static final ThreadLocal<Cipher> CIPHERS = ThreadLocal.withInitial(() -> {
+        try {
+            return Cipher.getInstance("AES/GCM/NoPadding");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JVM has no AES-GCM", e);
+        }
+    });
+
+    private final ByteString secret;
+    private final long id;
+    private final Map<ByteString, SecretKeySpec> subkeys = new ConcurrentHashMap<>();
+
+    /** Guarded by this, as are the next two. */
+    private final byte[] salt = new byte[SALT_BYTES];
+
+    private int counter;
+    private long sealedBytes = SUBKEY_LIMIT_BYTES;
+
+    /** @throws IllegalArgumentException unless the secret has 32 bytes */
+    public DataKey(ByteString secret) {
+        if (secret.size() != BYTES) {
+            throw new IllegalArgumentException("a key has " + BYTES + " bytes, not " + secret.size());
+        }
+        this.secret = secret;
+        this.id = ByteBuffer.wrap(derive(ByteString.copyFromUtf8("id"))).getLong() | 1;
+    }
+
+    public static DataKey random() {
+        byte[] secret = new byte[BYTES];
+        RANDOM.nextBytes(secret);
+        return new DataKey(ByteString.copyFrom(secret));
+    }
+
+    /** Identifies the key and reveals nothing about it. Never {@link #PLAIN}. */
+    public long id() {
+        return id;
+    }
+
+    public ByteString secret() {
+        return secret;
+    }
+
+    /** @param context is not stored, and must be the same for {@link #open} */
+    public byte[] seal(byte[] plain, byte[] context) {
+        int frames = Math.max(1, (plain.length + FRAME_BYTES - 1) / FRAME_BYTES);
+        byte[] sealed = new byte[HEADER_BYTES + plain.length + frames * TAG_BYTES];
+        writeHeader(sealed);
+        try {
+            for (int frame = 0; frame < frames; frame++) {
+                int from = frame * FRAME_BYTES;
+                cipher(Cipher.ENCRYPT_MODE, sealed, frame, frames, context)
+                        .doFinal(plain, from, Math.min(FRAME_BYTES, plain.length - from), sealed, offsetOf(frame));
+            }
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("AES-GCM cannot encrypt", e);
+        }
+        return sealed;
+    }
+
+    /** @throws GeneralSecurityException if the message was changed, or sealed with another key or context */
+    public byte[] open(byte[] sealed, byte[] context) throws GeneralSecurityException {
+        int frames = 1 + (sealed.length - HEADER_BYTES - 1) / (FRAME_BYTES + TAG_BYTES);
+        if (sealed.length < offsetOf(frames - 1) + TAG_BYTES) {
+            throw new AEADBadTagException("the message is cut off");
+        }
+        byte[] plain = new byte[sealed.length - HEADER_BYTES - frames * TAG_BYTES];
+        for (int frame = 0; frame < frames; frame++) {
+            int from = offsetOf(frame);
+            int length = Math.min(FRAME_BYTES + TAG_BYTES, sealed.length - from);
+            cipher(Cipher.DECRYPT_MODE, sealed, frame, frames, context)
+                    .doFinal(sealed, from, length, plain, frame * FRAME_BYTES);
+        }
+        return plain;
+    }
+
+    private static int offsetOf(int frame) {
+        return HEADER_BYTES + frame * (FRAME_BYTES + TAG_BYTES);
+    }
+
+    private synchronized void writeHeader(byte[] sealed) {
+        if (sealedBytes >= SUBKEY_LIMIT_BYTES) {
+            RANDOM.nextBytes(salt);
+            counter = 0;
+            sealedBytes = 0;
+        }
+        sealedBytes += sealed.length;
+        ByteBuffer.wrap(sealed).put(salt).putInt(counter++);
+    }
+
+    private Cipher cipher(int mode, byte[] sealed, int frame, int frames, byte[] context)
+            throws GeneralSecurityException {
+        if (subkeys.size() > MAX_CACHED_SUBKEYS) {
+            subkeys.clear();
+        }
+        SecretKeySpec subkey = subkeys.computeIfAbsent(
+                ByteString.copyFrom(sealed, 0, SALT_BYTES), drawn -> new SecretKeySpec(derive(drawn), "AES"));
+        byte[] nonce = ByteBuffer.allocate(12)
+                .put(sealed, SALT_BYTES, Integer.BYTES)
+                .putInt(frame)
+                .putInt(frame == frames - 1 ? 1 : 0)
+                .array();
+        Cipher cipher = CIPHERS.get();
+        cipher.init(mode, subkey, new GCMParameterSpec(TAG_BYTES * Byte.SIZE, nonce));
+        cipher.updateAAD(context);
+        return cipher;
+    }
+
+    private byte[] derive(ByteString input) {
+        return Hashing.hmacSha256(secret.toByteArray())
+                .hashBytes(input.toByteArray())
+                .asBytes();
+    }
+}
