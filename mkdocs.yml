@@ -30,6 +30,7 @@ nav:
       - tutorial/kubernetes.md
   - How to:
       - how-to/run-on-kubernetes.md
+      - how-to/encrypt-a-volume.md
       - how-to/go-back-in-time.md
       - how-to/back-up-and-restore.md
       - how-to/replicate-to-a-second-site.md

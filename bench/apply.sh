@@ -4,9 +4,10 @@
 #
 #   bench/apply.sh                                   everything, in five minutes
 #   bench/apply.sh -p valueBytes=100 -p keys=10000   a part, by options of JMH
+#   BENCHMARK=EncryptedStoreBenchmark bench/apply.sh   what encryption costs the store
 set -euo pipefail
 home=$(cd "$(dirname "$0")/.." && pwd)
 cd "$home"
 ./mvnw -q -pl bench -am -DskipTests package dependency:build-classpath '-Dmdep.outputFile=${project.build.directory}/classpath'
 exec java -cp "bench/target/classes:$(cat bench/target/classpath)" org.openjdk.jmh.Main \
-  -jvmArgs "-Xmx768m -XX:+UseSerialGC" ApplyBenchmark "$@"
+  -jvmArgs "-Xmx768m -XX:+UseSerialGC" "${BENCHMARK:-ApplyBenchmark}" "$@"

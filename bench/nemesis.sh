@@ -6,6 +6,7 @@
 #   SEED=7 ROUNDS=1 bench/nemesis.sh                     repeats one seed
 #   FAULTS=kill,pause,isolate ROUNDS=100 bench/nemesis.sh    only these faults
 #   WORKLOADS=files bench/nemesis.sh                     only these clients
+#   ENCRYPTED=true bench/nemesis.sh                      with an encrypted volume
 #   FAULTS=crash-leader NODES=3 WORKLOADS=register ROUNDS=1 SECONDS_EACH=600 bench/nemesis.sh
 #                                                        how long clients wait for the next leader
 set -euo pipefail
@@ -13,4 +14,4 @@ cd "$(dirname "$0")/.."
 exec ./mvnw -q -pl cli -am test -Dtest=NemesisTest -Dsurefire.failIfNoSpecifiedTests=false \
   -Dnemesis.seed="${SEED:-1}" -Dnemesis.rounds="${ROUNDS:-20}" -Dnemesis.seconds="${SECONDS_EACH:-45}" \
   -Dnemesis.nodes="${NODES:-4}" -Dnemesis.faults="${FAULTS:-}" \
-  -Dnemesis.workloads="${WORKLOADS:-}" ${MAVEN_OPTIONS:-}
+  -Dnemesis.workloads="${WORKLOADS:-}" -Dnemesis.encrypted="${ENCRYPTED:-false}" ${MAVEN_OPTIONS:-}

@@ -290,3 +290,18 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="MoorageReplicationBehind", alertstate="firing", severity="warning", namespace="storage", volume="cut"}', value: 1}
           - {labels: 'ALERTS{alertname="MoorageReplicationUnhealthy", alertstate="firing", severity="warning", namespace="storage", volume="new"}', value: 1}
+  - name: a short lock after a restart, a lasting one, and a key service that is away
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x100'}
+      - {series: 'moorage_replicas_locked{namespace="storage", moorage_io_cluster="main", pod="main-node-0"}', values: '1x2 0x5 1x30'}
+      - {series: 'moorage_replicas_key_problems{namespace="storage", moorage_io_cluster="main", pod="main-node-0"}', values: '1x40'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 2m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageVolumeLocked", alertstate="firing", severity="critical", namespace="storage", moorage_io_cluster="main"}', value: 1}
+          - {labels: 'ALERTS{alertname="MoorageKeyUnavailable", alertstate="firing", severity="warning", namespace="storage", moorage_io_cluster="main"}', value: 1}

@@ -14,6 +14,24 @@ groups:
           runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragegroupwithoutleader
           summary: Group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} has no leader.
           description: Volumes in it refuse writes with 503, and files with data in it cannot be read completely.
+      - alert: MoorageVolumeLocked
+        expr: max by (namespace, moorage_io_cluster) (moorage_replicas_locked) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragevolumelocked
+          summary: "An encrypted volume of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} waits for its key."
+          description: Its locked replicas serve no requests. Their data is intact.
+      - alert: MoorageKeyUnavailable
+        expr: max by (namespace, moorage_io_cluster) (moorage_replicas_key_problems) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragekeyunavailable
+          summary: "The wrapping key of an encrypted volume of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} cannot be used."
+          description: The volume works until all its replicas restart.
       - alert: MoorageClusterNotReady
         # Groups without a leader have an alert of their own.
         expr: >-

@@ -5772,7 +5772,7 @@ spec:
                             description: "Raft role: Leader, Follower, Candidate, Listener or Unknown."
                             type: string
                           state:
-                            description: "Ready, CatchingUp, Joining, Failed or Unreachable."
+                            description: "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed or Unreachable."
                             type: string
                         required:
                         - node
@@ -11752,7 +11752,7 @@ spec:
                             description: "Raft role: Leader, Follower, Candidate, Listener or Unknown."
                             type: string
                           state:
-                            description: "Ready, CatchingUp, Joining, Failed or Unreachable."
+                            description: "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed or Unreachable."
                             type: string
                         required:
                         - node

@@ -251,10 +251,15 @@ spec:
                 - Retain
                 type: string
               encryption:
-                description: "Encryption of the data on disk (AES-256-GCM). If omitted, it is not encrypted. Cannot be added or removed later. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported."
+                description: "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added later if isolation is Dedicated. Removing it decrypts the volume and its clones. Must have exactly one of keySecretRef and vault. Must be omitted for a clone, which has the encryption and the key of its source."
                 properties:
+                  keyGeneration:
+                    description: "Raising this number replaces the data key, and rewrites all data. Lowering it has no effect. If omitted, 1. From 1 to 1000000."
+                    maximum: 1000000
+                    minimum: 1
+                    type: integer
                   keySecretRef:
-                    description: Secret whose entry masterKey holds 32 bytes. They encrypt the volume's data key. Without this Secret the data is lost.
+                    description: Secret whose entry masterKey holds 32 random bytes. They wrap the volume's data key. Without this key the data is lost. An entry previousMasterKey is tried too.
                     properties:
                       name:
                         description: Name of the resource. It is in the same namespace.
@@ -265,9 +270,94 @@ spec:
                     required:
                     - name
                     type: object
-                required:
-                - keySecretRef
+                  vault:
+                    description: Key of HashiCorp Vault's transit engine that wraps the volume's data key. Without this key the data is lost. Must have exactly one of tokenSecretRef and kubernetesAuth.
+                    properties:
+                      address:
+                        description: "URL of Vault, such as https://vault.example.org:8200."
+                        maxLength: 512
+                        minLength: 1
+                        pattern: "^https://[-A-Za-z0-9.]+(:[0-9]+)?$"
+                        type: string
+                      caSecretRef:
+                        description: "Secret whose entry ca.crt has the CA certificates of Vault. If omitted, public authorities are trusted."
+                        properties:
+                          name:
+                            description: Name of the resource. It is in the same namespace.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      key:
+                        description: "Name of the key. The operator needs the capability update for encrypt, decrypt and rewrap with it."
+                        maxLength: 256
+                        minLength: 1
+                        pattern: "^[A-Za-z0-9_][-A-Za-z0-9_.]*$"
+                        type: string
+                      kubernetesAuth:
+                        description: Signs in with Vault's Kubernetes auth method.
+                        properties:
+                          mount:
+                            default: kubernetes
+                            description: Path at which the auth method is mounted. Defaults to kubernetes.
+                            maxLength: 256
+                            minLength: 1
+                            pattern: "^[-A-Za-z0-9_]+(/[-A-Za-z0-9_]+)*$"
+                            type: string
+                          role:
+                            description: "Role in Vault. Its audience must be moorage: followed by the address."
+                            maxLength: 256
+                            minLength: 1
+                            type: string
+                          serviceAccountRef:
+                            description: ServiceAccount that the role is bound to. A Role must allow the operator to create tokens for it.
+                            properties:
+                              name:
+                                description: Name of the resource. It is in the same namespace.
+                                maxLength: 253
+                                minLength: 1
+                                pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                                type: string
+                            required:
+                            - name
+                            type: object
+                        required:
+                        - role
+                        - serviceAccountRef
+                        type: object
+                      mount:
+                        default: transit
+                        description: Path at which the transit engine is mounted. Defaults to transit.
+                        maxLength: 256
+                        minLength: 1
+                        pattern: "^[-A-Za-z0-9_]+(/[-A-Za-z0-9_]+)*$"
+                        type: string
+                      tokenSecretRef:
+                        description: Secret whose entry vaultToken is a token of Vault. The operator does not renew it.
+                        properties:
+                          name:
+                            description: Name of the resource. It is in the same namespace.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                            type: string
+                        required:
+                        - name
+                        type: object
+                    required:
+                    - address
+                    - key
+                    type: object
+                    x-kubernetes-validations:
+                    - message: must have exactly one of tokenSecretRef and kubernetesAuth
+                      rule: has(self.tokenSecretRef) != has(self.kubernetesAuth)
                 type: object
+                x-kubernetes-validations:
+                - message: must have exactly one of keySecretRef and vault
+                  rule: has(self.keySecretRef) != has(self.vault)
               historyWindow:
                 description: "How long every earlier state of the volume can be read and restored. Replaced and deleted data keeps its space for that long, and does not count towards size. The data of a deleted Volume also stays at least that long. If omitted, the volume keeps the window that it has; a new volume has none. 0s closes the window and discards its history. Must be a duration from 0s to 8760h, such as 24h."
                 maxLength: 32
@@ -745,9 +835,9 @@ spec:
             type: object
             x-kubernetes-validations:
             - fieldPath: .encryption
-              message: "encryption cannot be added or removed later: make a new Volume and copy the data"
+              message: "can be added later only if isolation is Dedicated: make an encrypted Volume, and copy the data or restore a backup into it"
               reason: FieldValueForbidden
-              rule: has(self.encryption) == has(oldSelf.encryption)
+              rule: '!has(self.encryption) || has(oldSelf.encryption) || self.isolation == ''Dedicated'''
             - fieldPath: .objectLock
               message: "cannot be disabled: versions may be locked"
               reason: FieldValueForbidden
@@ -758,6 +848,9 @@ spec:
             - fieldPath: .cloneFrom
               message: "cannot be combined with restoreFrom: remove one of them"
               rule: '!has(self.cloneFrom) || !has(self.restoreFrom)'
+            - fieldPath: .encryption
+              message: "must be omitted for a clone, which has the encryption and the key of its source"
+              rule: '!has(self.cloneFrom) || !has(self.encryption)'
             - fieldPath: .isolation
               message: "must be Shared for a clone, which is in the Raft group of its source"
               rule: '!has(self.cloneFrom) || self.isolation == ''Shared'''
@@ -823,6 +916,9 @@ spec:
               group:
                 description: "Id of the Raft group that holds the volume, a UUID."
                 type: string
+              keyGeneration:
+                description: Generation of the data key that encrypts new data. Absent if the volume is not encrypted. The condition EncryptionReady says whether all data has that key.
+                type: integer
               lastSnapshotTime:
                 description: When the latest scheduled snapshot was due.
                 format: date-time
@@ -867,7 +963,7 @@ spec:
                       description: "Raft role: Leader, Follower, Candidate, Listener or Unknown."
                       type: string
                     state:
-                      description: "Ready, CatchingUp, Joining, Failed or Unreachable."
+                      description: "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed or Unreachable."
                       type: string
                   required:
                   - node
@@ -1170,10 +1266,15 @@ spec:
                 - Retain
                 type: string
               encryption:
-                description: "Encryption of the data on disk (AES-256-GCM). If omitted, it is not encrypted. Cannot be added or removed later. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported."
+                description: "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added later if isolation is Dedicated. Removing it decrypts the volume and its clones. Must have exactly one of keySecretRef and vault. Must be omitted for a clone, which has the encryption and the key of its source."
                 properties:
+                  keyGeneration:
+                    description: "Raising this number replaces the data key, and rewrites all data. Lowering it has no effect. If omitted, 1. From 1 to 1000000."
+                    maximum: 1000000
+                    minimum: 1
+                    type: integer
                   keySecretRef:
-                    description: Secret whose entry masterKey holds 32 bytes. They encrypt the volume's data key. Without this Secret the data is lost.
+                    description: Secret whose entry masterKey holds 32 random bytes. They wrap the volume's data key. Without this key the data is lost. An entry previousMasterKey is tried too.
                     properties:
                       name:
                         description: Name of the resource. It is in the same namespace.
@@ -1184,9 +1285,94 @@ spec:
                     required:
                     - name
                     type: object
-                required:
-                - keySecretRef
+                  vault:
+                    description: Key of HashiCorp Vault's transit engine that wraps the volume's data key. Without this key the data is lost. Must have exactly one of tokenSecretRef and kubernetesAuth.
+                    properties:
+                      address:
+                        description: "URL of Vault, such as https://vault.example.org:8200."
+                        maxLength: 512
+                        minLength: 1
+                        pattern: "^https://[-A-Za-z0-9.]+(:[0-9]+)?$"
+                        type: string
+                      caSecretRef:
+                        description: "Secret whose entry ca.crt has the CA certificates of Vault. If omitted, public authorities are trusted."
+                        properties:
+                          name:
+                            description: Name of the resource. It is in the same namespace.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      key:
+                        description: "Name of the key. The operator needs the capability update for encrypt, decrypt and rewrap with it."
+                        maxLength: 256
+                        minLength: 1
+                        pattern: "^[A-Za-z0-9_][-A-Za-z0-9_.]*$"
+                        type: string
+                      kubernetesAuth:
+                        description: Signs in with Vault's Kubernetes auth method.
+                        properties:
+                          mount:
+                            default: kubernetes
+                            description: Path at which the auth method is mounted. Defaults to kubernetes.
+                            maxLength: 256
+                            minLength: 1
+                            pattern: "^[-A-Za-z0-9_]+(/[-A-Za-z0-9_]+)*$"
+                            type: string
+                          role:
+                            description: "Role in Vault. Its audience must be moorage: followed by the address."
+                            maxLength: 256
+                            minLength: 1
+                            type: string
+                          serviceAccountRef:
+                            description: ServiceAccount that the role is bound to. A Role must allow the operator to create tokens for it.
+                            properties:
+                              name:
+                                description: Name of the resource. It is in the same namespace.
+                                maxLength: 253
+                                minLength: 1
+                                pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                                type: string
+                            required:
+                            - name
+                            type: object
+                        required:
+                        - role
+                        - serviceAccountRef
+                        type: object
+                      mount:
+                        default: transit
+                        description: Path at which the transit engine is mounted. Defaults to transit.
+                        maxLength: 256
+                        minLength: 1
+                        pattern: "^[-A-Za-z0-9_]+(/[-A-Za-z0-9_]+)*$"
+                        type: string
+                      tokenSecretRef:
+                        description: Secret whose entry vaultToken is a token of Vault. The operator does not renew it.
+                        properties:
+                          name:
+                            description: Name of the resource. It is in the same namespace.
+                            maxLength: 253
+                            minLength: 1
+                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                            type: string
+                        required:
+                        - name
+                        type: object
+                    required:
+                    - address
+                    - key
+                    type: object
+                    x-kubernetes-validations:
+                    - message: must have exactly one of tokenSecretRef and kubernetesAuth
+                      rule: has(self.tokenSecretRef) != has(self.kubernetesAuth)
                 type: object
+                x-kubernetes-validations:
+                - message: must have exactly one of keySecretRef and vault
+                  rule: has(self.keySecretRef) != has(self.vault)
               historyWindow:
                 description: "How long every earlier state of the volume can be read and restored. Replaced and deleted data keeps its space for that long, and does not count towards size. The data of a deleted Volume also stays at least that long. If omitted, the volume keeps the window that it has; a new volume has none. 0s closes the window and discards its history. Must be a duration from 0s to 8760h, such as 24h."
                 maxLength: 32
@@ -1664,9 +1850,9 @@ spec:
             type: object
             x-kubernetes-validations:
             - fieldPath: .encryption
-              message: "encryption cannot be added or removed later: make a new Volume and copy the data"
+              message: "can be added later only if isolation is Dedicated: make an encrypted Volume, and copy the data or restore a backup into it"
               reason: FieldValueForbidden
-              rule: has(self.encryption) == has(oldSelf.encryption)
+              rule: '!has(self.encryption) || has(oldSelf.encryption) || self.isolation == ''Dedicated'''
             - fieldPath: .objectLock
               message: "cannot be disabled: versions may be locked"
               reason: FieldValueForbidden
@@ -1677,6 +1863,9 @@ spec:
             - fieldPath: .cloneFrom
               message: "cannot be combined with restoreFrom: remove one of them"
               rule: '!has(self.cloneFrom) || !has(self.restoreFrom)'
+            - fieldPath: .encryption
+              message: "must be omitted for a clone, which has the encryption and the key of its source"
+              rule: '!has(self.cloneFrom) || !has(self.encryption)'
             - fieldPath: .isolation
               message: "must be Shared for a clone, which is in the Raft group of its source"
               rule: '!has(self.cloneFrom) || self.isolation == ''Shared'''
@@ -1742,6 +1931,9 @@ spec:
               group:
                 description: "Id of the Raft group that holds the volume, a UUID."
                 type: string
+              keyGeneration:
+                description: Generation of the data key that encrypts new data. Absent if the volume is not encrypted. The condition EncryptionReady says whether all data has that key.
+                type: integer
               lastSnapshotTime:
                 description: When the latest scheduled snapshot was due.
                 format: date-time
@@ -1786,7 +1978,7 @@ spec:
                       description: "Raft role: Leader, Follower, Candidate, Listener or Unknown."
                       type: string
                     state:
-                      description: "Ready, CatchingUp, Joining, Failed or Unreachable."
+                      description: "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed or Unreachable."
                       type: string
                   required:
                   - node

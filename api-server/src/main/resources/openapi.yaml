@@ -583,6 +583,7 @@ components:
       properties:
         name: {type: string}
         replicas: {type: integer, description: Odd; the default is that of the cluster's groups or of the cloned volume}
+        encryption: {$ref: '#/components/schemas/KeyChoice'}
         cloneFrom:
           type: object
           description: The state with which the volume begins; without snapshot and at, the present one. Needs the rights to read the whole source and to take snapshots of it
@@ -601,6 +602,7 @@ components:
       type: object
       additionalProperties: false
       properties:
+        encryption: {$ref: '#/components/schemas/KeyChoice'}
         historyWindowSeconds: {type: integer, minimum: 0, maximum: 31536000, description: 'How long every earlier state stays readable. PUT without it keeps the window'}
         changes: {$ref: '#/components/schemas/ChangeRetention'}
         quota: {$ref: '#/components/schemas/Quota'}
@@ -676,9 +678,17 @@ components:
         createdAt: {type: string, format: date-time}
         version: {type: string}
         historyWindowSeconds: {type: integer}
+        encryption: {type: object, description: Absent if the volume is not encrypted, properties: {keySecret: {type: [string, 'null']}, keyGeneration: {type: integer}, ready: {type: boolean}, message: {type: string}}}
         historySince: {type: [string, 'null'], format: date-time, description: The oldest moment that can be read}
         usage: {type: object}
         status: {type: object, properties: {phase: {enum: [Ready, Degraded, Unavailable, Pending, Deleting, Deleted]}, reason: {type: string}, replicas: {type: array, items: {type: object}}}}
+    KeyChoice:
+      type: object
+      description: The keys of an encrypted volume. Omitted fields stay as they are
+      additionalProperties: false
+      properties:
+        keySecret: {type: string, description: Secret whose entry masterKey is the wrapping key}
+        keyGeneration: {type: integer, minimum: 1, description: A higher number replaces the data key}
     Entry:
       type: object
       properties:

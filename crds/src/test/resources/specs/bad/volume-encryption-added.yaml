@@ -1,6 +1,6 @@
 # refused by: update
 # field: spec.encryption
-# message: encryption cannot be added or removed later
+# message: can be added later only if isolation is Dedicated
 apiVersion: moorage.io/v1beta1
 kind: Volume
 metadata:

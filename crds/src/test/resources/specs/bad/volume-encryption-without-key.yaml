@@ -1,6 +1,6 @@
-# refused by: schema
-# field: spec.encryption.keySecretRef
-# message: Required value
+# refused by: cel
+# field: spec.encryption
+# message: must have exactly one of keySecretRef and vault
 apiVersion: moorage.io/v1beta1
 kind: Volume
 metadata:

@@ -106,7 +106,7 @@ public final class ApiServer implements AutoCloseable {
                 new WebhookDelivery(volumes, users, policies, config.webhooks().allow());
         watchers = new Watchers(Math.min(config.limits().concurrentRequests() / 2, Listener.MAX_WAITING));
         AtomicBoolean accessLog = new AtomicBoolean(config.log().access());
-        AuditLog audit = new AuditLog(config.audit());
+        AuditLog audit = new AuditLog(config.audit(), settings::mayBeEncrypted);
         SSLContext tls = config.server().tlsDirectory() == null
                 ? null
                 : identity(config.server().tlsDirectory()).serverContext();

@@ -41,6 +41,9 @@ import java.util.function.Consumer;
  * never be released. For one use.
  */
 public final class VolumeBackup {
+    /** Tag of the backups of volumes that are encrypted at rest. */
+    public static final String ENCRYPTED = "encrypted";
+
     /** Tag of a backup: name of the volume. */
     public static final String VOLUME = "volume";
     /** Tag: number of files that could not be read and are not in the backup. Absent if there are none. */

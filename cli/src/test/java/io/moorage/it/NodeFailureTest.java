@@ -81,6 +81,8 @@ class NodeFailureTest {
     void acknowledgedFilesSurviveTheRestartOfAllNodes() throws Exception {
         byte[] small = content(1000);
         byte[] large = content(9_000_000);
+        VolumeStore encrypted = cluster.encryptedVolume("encrypted");
+        put(encrypted, "large", large, CallOptions.DEFAULT);
         put(volume, "small", small, CallOptions.DEFAULT);
         put(volume, "large", large, CallOptions.DEFAULT);
         for (int i = 0; i < 3; i++) {
@@ -90,6 +92,7 @@ class NodeFailureTest {
             cluster.start(i);
         }
         CallOptions patient = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(30));
+        assertThat(get(encrypted, "large", patient)).isEqualTo(large);
         assertThat(get(volume, "small", patient)).isEqualTo(small);
         assertThat(get(volume, "large", patient)).isEqualTo(large);
     }

@@ -40,6 +40,12 @@ public final class Moorage {
     /** Label of a volume on the storage nodes: the UID of the Volume for which it was cloned. */
     public static final String CLONED_FOR = "moorage.io/cloned-for";
 
+    /** Type of a Volume's condition: all its data is encrypted as its spec says, and the wrapping key can be used. */
+    public static final String ENCRYPTION_READY = "EncryptionReady";
+
+    /** Annotation of a Volume: if "true", encrypted data may be restored or replicated into a place that is not encrypted. */
+    public static final String ALLOW_UNENCRYPTED_COPY = "moorage.io/allow-unencrypted-copy";
+
     private Moorage() {}
 
     /** All resource types, in the order in which their definitions are applied. */

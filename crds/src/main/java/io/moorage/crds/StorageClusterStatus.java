@@ -276,7 +276,8 @@ public record StorageClusterStatus(
             @JsonPropertyDescription("Raft role: Leader, Follower, Candidate, Listener or Unknown.")
             String role,
 
-            @JsonPropertyDescription("Ready, CatchingUp, Joining, Failed or Unreachable.")
+            @JsonPropertyDescription(
+                    "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed or Unreachable.")
             String state,
 
             @JsonPropertyDescription(

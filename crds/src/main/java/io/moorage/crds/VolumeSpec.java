@@ -27,8 +27,9 @@ import java.util.List;
 @RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 @ValidationRule(
-        value = "has(self.encryption) == has(oldSelf.encryption)",
-        message = "encryption cannot be added or removed later: make a new Volume and copy the data",
+        value = "!has(self.encryption) || has(oldSelf.encryption) || self.isolation == 'Dedicated'",
+        message =
+                "can be added later only if isolation is Dedicated: make an encrypted Volume, and copy the data or restore a backup into it",
         fieldPath = ".encryption",
         reason = "FieldValueForbidden")
 @ValidationRule(
@@ -45,6 +46,10 @@ import java.util.List;
         value = "!has(self.cloneFrom) || !has(self.restoreFrom)",
         message = "cannot be combined with restoreFrom: remove one of them",
         fieldPath = ".cloneFrom")
+@ValidationRule(
+        value = "!has(self.cloneFrom) || !has(self.encryption)",
+        message = "must be omitted for a clone, which has the encryption and the key of its source",
+        fieldPath = ".encryption")
 @ValidationRule(
         value = "!has(self.cloneFrom) || self.isolation == 'Shared'",
         message = "must be Shared for a clone, which is in the Raft group of its source",
@@ -113,7 +118,7 @@ public record VolumeSpec(
         Boolean deduplication,
 
         @JsonPropertyDescription(
-                "Encryption of the data on disk (AES-256-GCM). If omitted, it is not encrypted. Cannot be added or removed later. If this version of Moorage does not support it, the Volume is not Ready, with the reason NotSupported.")
+                "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added later if isolation is Dedicated. Removing it decrypts the volume and its clones.")
         Encryption encryption,
 
         @JsonPropertyDescription(
@@ -266,11 +271,23 @@ public record VolumeSpec(
     /** Encryption at rest. */
     @RecordBuilder
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    @ValidationRule(
+            value = "has(self.keySecretRef) != has(self.vault)",
+            message = "must have exactly one of keySecretRef and vault")
     public record Encryption(
             @JsonPropertyDescription(
-                    "Secret whose entry masterKey holds 32 bytes. They encrypt the volume's data key. Without this Secret the data is lost.")
-            @Required
-            Reference keySecretRef) {}
+                    "Secret whose entry masterKey holds 32 random bytes. They wrap the volume's data key. Without this key the data is lost. An entry previousMasterKey is tried too.")
+            Reference keySecretRef,
+
+            @JsonPropertyDescription(
+                    "Key of HashiCorp Vault's transit engine that wraps the volume's data key. Without this key the data is lost.")
+            VaultTransit vault,
+
+            @JsonPropertyDescription(
+                    "Raising this number replaces the data key, and rewrites all data. Lowering it has no effect. If omitted, 1.")
+            @Min(1)
+            @Max(1_000_000)
+            Integer keyGeneration) {}
 
     /** Moves data that has not been read for some time to an object store. */
     @RecordBuilder

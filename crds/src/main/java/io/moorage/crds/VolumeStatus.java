@@ -54,6 +54,10 @@ public record VolumeStatus(
                 "Role and lag of a volume that has a second site. The condition Replicating reports problems.")
         SiteTypes.ReplicationStatus replication,
 
+        @JsonPropertyDescription(
+                "Generation of the data key that encrypts new data. Absent if the volume is not encrypted. The condition EncryptionReady says whether all data has that key.")
+        Integer keyGeneration,
+
         @JsonPropertyDescription("When the latest scheduled snapshot was due.")
         String lastSnapshotTime,
 

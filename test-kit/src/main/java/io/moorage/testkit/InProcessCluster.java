@@ -44,6 +44,7 @@ public final class InProcessCluster implements AutoCloseable {
     private final List<Path> tlsDirectories = new ArrayList<>();
     private final TlsIdentity identity;
     private final MoorageClient client;
+    private final TestKeyHolder keys;
     private final List<GroupId> groups = new ArrayList<>();
     private final Map<String, VolumeRef> volumes = new HashMap<>();
 
@@ -101,6 +102,7 @@ public final class InProcessCluster implements AutoCloseable {
             identity = TlsIdentity.open(tlsDirectories.get(nodes));
         }
         client = new MoorageClient(addresses, 32, identity);
+        keys = new TestKeyHolder(client);
     }
 
     /** Returns host:port of a node's /metrics. */
@@ -232,9 +234,16 @@ public final class InProcessCluster implements AutoCloseable {
         }));
     }
 
+    /** Returns an encrypted volume; creates it at the first call, in a new group. For clusters without TLS. */
+    public VolumeStore encryptedVolume(String name) {
+        return client.store(volumes.computeIfAbsent(
+                name, created -> keys.createVolume(TestControlPlane.createGroup(client, GroupId.random()), created)));
+    }
+
     /** Stops all nodes in parallel, because Ratis takes up to a second to end the thread of a log. */
     @Override
     public void close() {
+        keys.close();
         client.close();
         CompletableFuture.allOf(running.values().stream()
                         .map(node -> CompletableFuture.runAsync(node::close, task -> new Thread(task, "stop").start()))

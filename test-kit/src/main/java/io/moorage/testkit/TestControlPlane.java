@@ -46,12 +46,16 @@ public final class TestControlPlane {
         // In parallel, because this is the slowest part of a cluster's start.
         return IntStream.range(0, nodes.size())
                 .parallel()
-                .mapToObj(first -> createGroup(client, nodes, first))
+                .mapToObj(first -> createGroup(client, GroupId.random(), nodes, first))
                 .toList();
     }
 
-    private static GroupId createGroup(MoorageClient client, List<NodeReport> nodes, int first) {
-        GroupId group = GroupId.random();
+    /** Creates one more group, on the first nodes. */
+    public static GroupId createGroup(MoorageClient client, GroupId group) {
+        return createGroup(client, group, client.admin().describe(START_TIMEOUT), 0);
+    }
+
+    private static GroupId createGroup(MoorageClient client, GroupId group, List<NodeReport> nodes, int first) {
         List<NodeReport> chosen = IntStream.range(0, replicas(nodes))
                 .mapToObj(i -> nodes.get((first + i) % nodes.size()))
                 .toList();

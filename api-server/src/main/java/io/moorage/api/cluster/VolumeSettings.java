@@ -29,6 +29,9 @@ public interface VolumeSettings {
 
     Optional<DescribedVolume> find(String name);
 
+    /** Whether a volume is encrypted at rest, or the volumes are not known yet. Neither blocks nor throws. */
+    boolean mayBeEncrypted(String name);
+
     /** All volumes but {@code system}, sorted by name. */
     List<DescribedVolume> described();
 

@@ -56,7 +56,8 @@ public final class VolumesApi {
             Map<String, String> labels,
             CloneBody cloneFrom,
             String compression,
-            Boolean deduplication) {}
+            Boolean deduplication,
+            ControlPlane.KeyChoice encryption) {}
 
     record CloneBody(String volume, String snapshot, String at) {}
 
@@ -75,7 +76,8 @@ public final class VolumesApi {
             ChangesBody changes,
             Long historyWindowSeconds,
             String compression,
-            Boolean deduplication) {
+            Boolean deduplication,
+            ControlPlane.KeyChoice encryption) {
         /** Sets the missing fields to what a new volume has. Keeps history window, compression and deduplication: changing them discards or rewrites data. */
         UpdateBody withDefaults() {
             return new UpdateBody(
@@ -87,7 +89,8 @@ public final class VolumesApi {
                     changes == null ? new ChangesBody(null, null) : changes,
                     historyWindowSeconds,
                     compression,
-                    deduplication);
+                    deduplication,
+                    encryption);
         }
     }
 
@@ -124,7 +127,8 @@ public final class VolumesApi {
                         body.labels() == null ? Map.of() : body.labels(),
                         owner,
                         Optional.ofNullable(body.cloneFrom()).map(from -> cloneOrigin(exchange, from)),
-                        reduction(body.compression(), body.deduplication())),
+                        reduction(body.compression(), body.deduplication()),
+                        Optional.ofNullable(body.encryption())),
                 waitTime(exchange));
         exchange.context().header("Location", "/storage/volumes/" + body.name());
         if (change.complete()) {
@@ -164,8 +168,8 @@ public final class VolumesApi {
     private void update(HttpExchange exchange, UpdateBody body) throws IOException {
         String name = exchange.pathParam("volume");
         exchange.authorizer().checkManages(name);
-        if (body.historyWindowSeconds() != null) {
-            // The cluster role Operator is not enough, because a shorter window discards history.
+        if (body.historyWindowSeconds() != null || body.encryption() != null) {
+            // The cluster role Operator is not enough, because these can discard data.
             exchange.authorizer().check(Permission.MANAGE, Scope.below(name, ""));
         }
         VolumeChange change = plane.updateVolume(
@@ -177,7 +181,8 @@ public final class VolumesApi {
                         Optional.ofNullable(body.labels()),
                         Optional.ofNullable(body.changes()).map(VolumesApi::retention),
                         Optional.ofNullable(body.historyWindowSeconds()).map(VolumesApi::historyWindow),
-                        reduction(body.compression(), body.deduplication())),
+                        reduction(body.compression(), body.deduplication()),
+                        Optional.ofNullable(body.encryption())),
                 waitTime(exchange));
         if (change.complete()) {
             exchange.json(200, json(change.volume()));
@@ -298,6 +303,7 @@ public final class VolumesApi {
             labels.put(label.getName(), label.getValue());
         }
         json.put("labels", labels);
+        status.encryption().ifPresent(encryption -> json.put("encryption", encryption));
         json.put(
                 "createdAt",
                 volume.getCreatedAtMs() == 0

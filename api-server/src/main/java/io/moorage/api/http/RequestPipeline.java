@@ -224,7 +224,7 @@ public final class RequestPipeline {
                     "{} {} {} {} {} ms",
                     exchange.client().address(),
                     frontEnd.accessLogName(exchange),
-                    context.req().getRequestURI(),
+                    audit.loggedPath(context),
                     context.statusCode(),
                     nanos / 1_000_000);
         }

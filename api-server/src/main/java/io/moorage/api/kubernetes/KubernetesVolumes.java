@@ -7,11 +7,13 @@ import io.moorage.api.cluster.VolumeSettings;
 import io.moorage.api.kubernetes.ResourcePatcher.JsonPatch;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.control.ControlPlane;
 import io.moorage.client.control.ControlPlane.VolumeChange;
 import io.moorage.client.control.ControlPlane.VolumeRequest;
 import io.moorage.client.control.ControlPlane.VolumeUpdate;
 import io.moorage.client.control.ManagedVolume;
+import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
@@ -114,6 +116,12 @@ final class KubernetesVolumes implements VolumeSettings {
                 .filter(group -> !Boolean.TRUE.equals(group.dedicated()) && group.replicas() != null)
                 .map(GroupStatus::replicas)
                 .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    @Override
+    public boolean mayBeEncrypted(String name) {
+        return !watch.volumesKnown()
+                || watch.volume(name).flatMap(VolumeResources::encryption).isPresent();
     }
 
     private void requireKnownVolumes() {
@@ -355,6 +363,7 @@ final class KubernetesVolumes implements VolumeSettings {
                 .flatMap(cluster -> cluster.getStatus().deletedVolumes().stream())
                 .filter(volume -> live.mayStore(GroupId.parse(volume.group()), volume.name()))
                 .map(VolumeResources::show)
+                .map(volume -> volume.withEncryption(storedEncryption(volume)))
                 .toList();
     }
 
@@ -405,6 +414,9 @@ final class KubernetesVolumes implements VolumeSettings {
 
     /** Deletes what the storage nodes have of a volume that was deleted before. */
     private void deleteRemains(String name, boolean force) {
+        if (live.abandonIfRevoked(name, group -> true, force)) {
+            return;
+        }
         List<VolumeRef> remains = live.stored(name);
         if (remains.isEmpty()) {
             throw notFound(name);
@@ -414,6 +426,9 @@ final class KubernetesVolumes implements VolumeSettings {
 
     /** Deletes a volume on the storage nodes. Keeps an empty one that snapshots need; the operator deletes it after them. */
     private void deleteData(VolumeRef volume, boolean force) {
+        if (live.abandonIfRevoked(volume.name(), volume.group()::equals, force)) {
+            return;
+        }
         if (!force) {
             checkIsEmpty(volume);
         }
@@ -492,7 +507,37 @@ final class KubernetesVolumes implements VolumeSettings {
     }
 
     private ManagedVolume show(Volume volume) {
-        return VolumeResources.show(volume, live);
+        ManagedVolume shown = VolumeResources.show(volume, live);
+        return shown.withEncryption(VolumeResources.encryption(volume)
+                .map(state -> volume.getSpec().encryption() != null
+                        ? state
+                        : new ManagedVolume.EncryptionState(
+                                storedEncryption(shown)
+                                        .map(ManagedVolume.EncryptionState::keySecret)
+                                        .orElse(null),
+                                state.keyGeneration(),
+                                state.ready(),
+                                state.message())));
+    }
+
+    /** The keys as the storage nodes report them, for clones and deleted volumes, which have no spec.encryption. */
+    private Optional<ManagedVolume.EncryptionState> storedEncryption(ManagedVolume volume) {
+        return Optional.ofNullable(volume.group())
+                .flatMap(live.snapshot()::group)
+                .map(GroupSnapshot::keys)
+                .filter(keys -> keys.activeGeneration() > 0)
+                .map(keys -> {
+                    Reference secret = kubernetes
+                            .client()
+                            .getKubernetesSerialization()
+                            .unmarshal(keys.ring().getSource(), VolumeSpec.Encryption.class)
+                            .keySecretRef();
+                    return new ManagedVolume.EncryptionState(
+                            secret == null ? null : secret.name(),
+                            keys.activeGeneration(),
+                            !keys.isLocked(),
+                            keys.notes().getProblem());
+                });
     }
 
     private Resource<Volume> resource(String name) {

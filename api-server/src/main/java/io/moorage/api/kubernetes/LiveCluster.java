@@ -15,7 +15,9 @@ import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.KeyNotes;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.NotedVolume;
 import io.moorage.protocol.v1.Volume;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /** The state of the storage nodes and the volumes of their groups, queried from the nodes and cached for 1 s. Thread-safe. */
 final class LiveCluster {
@@ -108,6 +111,38 @@ final class LiveCluster {
                         .build(),
                 CallOptions.DEFAULT);
         invalidate();
+    }
+
+    /**
+     * Marks a volume whose key is gone as deleted. The operator erases its group when all volumes of it are.
+     *
+     * @param isHome selects the groups to look in
+     * @return false if there is no such volume
+     * @throws MoorageException NOT_EMPTY without force
+     */
+    boolean abandonIfRevoked(String name, Predicate<GroupId> isHome, boolean force) {
+        ClusterSnapshot cluster = snapshot();
+        boolean isFound = false;
+        for (GroupSnapshot group : cluster.groups()) {
+            KeyNotes.Builder notes = group.keys().notes().toBuilder();
+            Optional<NotedVolume.Builder> noted = notes.getVolumesBuilderList().stream()
+                    .filter(volume -> volume.getName().equals(name))
+                    .findFirst();
+            if (noted.isPresent() && isHome.test(group.id()) && group.keys().isRevoked()) {
+                if (!force) {
+                    throw new MoorageException(
+                            ErrorCode.ERROR_CODE_NOT_EMPTY,
+                            "volume '" + name + "' is locked and may hold entries; bring back its key, or use force");
+                }
+                noted.get().setAbandoned(true);
+                group.replicas()
+                        .keySet()
+                        .forEach(node -> client.admin()
+                                .setKeyNotes(cluster.node(node).orElseThrow().address(), group.id(), notes.build()));
+                isFound = true;
+            }
+        }
+        return isFound;
     }
 
     /** The volumes of a name on the storage nodes that answer, whether or not Kubernetes has a Volume. */

@@ -7,6 +7,7 @@ import io.moorage.api.cluster.VolumeSettings.DescribedVolume;
 import io.moorage.api.kubernetes.ResourcePatcher.JsonPatch;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.control.ControlPlane;
 import io.moorage.client.control.ControlPlane.CloneOrigin;
 import io.moorage.client.control.ControlPlane.VolumeRequest;
 import io.moorage.client.control.ControlPlane.VolumeUpdate;
@@ -22,6 +23,7 @@ import io.moorage.crds.VolumeSpec.ChangeFeed;
 import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.crds.VolumeSpec.Compression;
 import io.moorage.crds.VolumeSpecBuilder;
+import io.moorage.crds.VolumeStatus;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Codec;
@@ -64,6 +66,9 @@ final class VolumeResources {
                 .maxEntries(request.quotaEntries() == 0 ? null : request.quotaEntries())
                 .replicas(request.replicas() == 0 ? replicas : request.replicas())
                 .consistency(consistency(request.consistency()))
+                .encryption(request.encryption()
+                        .map(choice -> encryption(null, choice))
+                        .orElse(null))
                 .compression(request.reduction()
                         .compression()
                         .map(VolumeResources::compression)
@@ -116,6 +121,9 @@ final class VolumeResources {
         VolumeSpec spec = volume.getSpec();
         return quotaBytes(spec) == request.quotaBytes()
                 && quotaEntries(spec) == request.quotaEntries()
+                && request.encryption()
+                        .map(choice -> encryption(spec.encryption(), choice).equals(spec.encryption()))
+                        .orElse(true)
                 && spec.consistency() == consistency(request.consistency())
                 && request.reduction()
                         .compression()
@@ -168,11 +176,50 @@ final class VolumeResources {
                 .map(window -> window.toString().substring("PT".length()).toLowerCase(Locale.ROOT))
                 .filter(window -> !window.equals(spec.historyWindow()))
                 .ifPresent(window -> patch.set("/spec/historyWindow", window));
+        update.encryption()
+                .map(choice -> encryption(spec.encryption(), choice))
+                .filter(encryption -> !encryption.equals(spec.encryption()))
+                .ifPresent(encryption -> patch.set("/spec/encryption", encryption));
         update.labels()
                 .map(labels -> withToolLabels(volume, labels))
                 .filter(labels -> !labels.equals(labels(volume)))
                 .ifPresent(labels -> patch.set("/metadata/labels", labels));
         return patch;
+    }
+
+    /** @param present null if the spec has none */
+    private static VolumeSpec.Encryption encryption(VolumeSpec.Encryption present, ControlPlane.KeyChoice choice) {
+        Integer generation =
+                choice.keyGeneration() != null || present == null ? choice.keyGeneration() : present.keyGeneration();
+        if (choice.keySecret() != null) {
+            return new VolumeSpec.Encryption(new Reference(choice.keySecret()), null, generation);
+        }
+        if (present == null) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
+                    "field 'encryption.keySecret' is missing, and the volume has no key of its own; for a clone, change its source");
+        }
+        return new VolumeSpec.Encryption(present.keySecretRef(), present.vault(), generation);
+    }
+
+    /** Empty if the volume is not encrypted, and is not to be. */
+    static Optional<ManagedVolume.EncryptionState> encryption(Volume volume) {
+        Optional<VolumeSpec.Encryption> spec =
+                Optional.ofNullable(volume.getSpec().encryption());
+        Optional<Integer> active = Optional.ofNullable(volume.getStatus()).map(VolumeStatus::keyGeneration);
+        if (spec.isEmpty() && active.isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<Condition> ready = condition(volume, Moorage.ENCRYPTION_READY)
+                .filter(condition -> Objects.equals(
+                        condition.getObservedGeneration(), volume.getMetadata().getGeneration()));
+        return Optional.of(new ManagedVolume.EncryptionState(
+                spec.map(VolumeSpec.Encryption::keySecretRef)
+                        .map(Reference::name)
+                        .orElse(null),
+                Math.max(spec.map(VolumeSpec.Encryption::keyGeneration).orElse(1), active.orElse(1)),
+                ready.filter(condition -> "True".equals(condition.getStatus())).isPresent(),
+                ready.map(Condition::getMessage).orElse("the operator has not reported yet")));
     }
 
     private static Compression compression(Codec codec) {

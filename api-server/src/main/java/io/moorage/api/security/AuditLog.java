@@ -19,11 +19,16 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
 
 /**
  * Records who did what: one JSON object a line for every request that changes something or is refused, and for the others as well if
  * {@code audit.reads} is true. It has no headers, query strings or bodies, so that no secret gets into it. Thread-safe.
+ *
+ * <p>Keys in encrypted volumes are replaced by "...", because logs are not encrypted.
  *
  * <p>Lines go to {@code audit.file}, which is replaced at 100 MiB while ten older ones are kept, or to the standard output.
  */
@@ -31,6 +36,11 @@ public final class AuditLog {
     private static final String NAME = "audit";
     private static final Set<String> READING_METHODS = Set.of("GET", "HEAD", "OPTIONS");
     private static final int KEPT_FILES = 10;
+    private static final Pattern SEGMENT = Pattern.compile("/([-a-z0-9.]+)");
+
+    /** As in /storage/volumes/NAME. */
+    private static final int MAX_VOLUME_DEPTH = 3;
+
     /** Keys have up to 1,024 bytes. */
     private static final int MAX_TEXT = 2048;
 
@@ -39,9 +49,11 @@ public final class AuditLog {
 
     private final Logger log = (Logger) LoggerFactory.getLogger(NAME);
     private final boolean reads;
+    private final Predicate<String> isEncrypted;
 
-    /** Uses the appenders that the program's logging configuration has. */
-    public AuditLog(ApiConfig.Audit config) {
+    /** Uses the appenders that the program's logging configuration has. @param isEncrypted tests the name of a volume */
+    public AuditLog(ApiConfig.Audit config, Predicate<String> isEncrypted) {
+        this.isEncrypted = isEncrypted;
         this.reads = config.reads();
     }
 
@@ -99,16 +111,38 @@ public final class AuditLog {
         line.put("credential", authorizer.principal().credential());
         line.put("address", exchange.client().address());
         line.put("action", context.req().getMethod() + " " + exchange.operation());
-        line.put("path", shortened(context.req().getRequestURI()));
-        line.put("resource", shortened(authorizer.lastScope()));
+        line.put("path", shortened(loggedPath(context)));
+        String scope = authorizer.lastScope();
+        int colon = scope.indexOf(':');
+        String logged =
+                colon > 0 && isEncrypted.test(scope.substring(0, colon)) ? scope.substring(0, colon) + ":..." : scope;
+        line.put("resource", shortened(logged));
         line.put("allowed", !refused);
-        line.put("rule", decision.rule());
+        line.put("rule", decision.rule().replace(scope, logged));
         line.put("status", status);
         try {
             log.info(HttpExchange.JSON.writeValueAsString(line));
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("a map of texts and numbers is always JSON", e);
         }
+    }
+
+    /** Returns the path of a request up to the name of an encrypted volume. Needs no route, because refused requests may have none. */
+    public String loggedPath(Context context) {
+        String host = context.req().getServerName();
+        for (int dot = host.indexOf('.'); dot > 0; dot = host.indexOf('.', dot + 1)) {
+            if (isEncrypted.test(host.substring(0, dot))) {
+                return "/...";
+            }
+        }
+        String path = context.req().getRequestURI();
+        Matcher segment = SEGMENT.matcher(path);
+        for (int i = 0; i < MAX_VOLUME_DEPTH && segment.find(); i++) {
+            if (segment.end() < path.length() && isEncrypted.test(segment.group(1))) {
+                return path.substring(0, segment.end()) + "/...";
+            }
+        }
+        return path;
     }
 
     /** Strangers could otherwise replace all files of the log in little time. */

@@ -88,7 +88,7 @@ class SecurityTokenServiceTest {
                 config,
                 new SimpleMeterRegistry(),
                 new AtomicBoolean(),
-                new AuditLog(config.audit()));
+                new AuditLog(config.audit(), volume -> false));
         return Listener.create(config, "127.0.0.1", port, null, javalin -> {
             frontEnd.register(javalin, "/s3");
             frontEnd.register(javalin, "");

@@ -99,6 +99,12 @@ public final class RestoreCommand extends CliCommand {
         } else {
             LocalClusterClient cluster = new LocalClusterClient(session.cluster());
             fitVolumes(plan.volumes(), cluster);
+            for (PlannedResource each : plan.volumes()) {
+                JsonNode secret = each.resource().at("/spec/encryption/keySecretRef/name");
+                if (secret.isTextual() && !dryRun) {
+                    KeyCommands.createSecret(session, secret.asText());
+                }
+            }
             List<String> created = create(resources, cluster, problems);
             if (!dryRun) {
                 for (PlannedResource each : plan.volumes()) {

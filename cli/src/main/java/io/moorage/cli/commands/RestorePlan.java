@@ -117,6 +117,11 @@ final class RestorePlan {
         volume.withObject("/metadata").put("name", name);
         // A restored volume is a new one, and has no part in the replication of the original.
         volume.withObject("/spec").remove(List.of("cloneFrom", "replicateTo", "role", "promotion"));
+        if (backup.tag(VolumeBackup.ENCRYPTED).isPresent()
+                && !volume.path("spec").has("encryption")) {
+            // A clone had the key of its source.
+            volume.withObject("/spec/encryption/keySecretRef").put("name", KeyCommands.secretOf(name));
+        }
         ObjectNode source = inCluster(volume)
                 .withObject("/spec")
                 .putObject("restoreFrom")

@@ -35,6 +35,8 @@ import picocli.CommandLine.Parameters;
             VolumeCommands.Update.class,
             AnalyzeCommand.class,
             VolumeCommands.Unreadable.class,
+            KeyCommands.Rotate.class,
+            KeyCommands.Erase.class,
             VolumeCommands.Rm.class
         })
 public final class VolumeCommands extends CliCommand.Group {
@@ -141,6 +143,9 @@ public final class VolumeCommands extends CliCommand.Group {
                 description = "number of copies: 1, 3 or 5 (default: 3, or 1 in a cluster with fewer nodes)")
         private Integer replicas;
 
+        @Mixin
+        private KeyCommands.KeyOptions keys;
+
         @Override
         protected ExitCode run() throws IOException {
             Map<String, Object> body = new LinkedHashMap<>();
@@ -149,8 +154,11 @@ public final class VolumeCommands extends CliCommand.Group {
                 body.put("replicas", replicas);
             }
             body.putAll(settings.json());
-            Answer<JsonNode> answer =
-                    session.client().exchange(ApiRequest.of("POST", VOLUMES).json(body));
+            keys.prepare(session, name).ifPresent(secret -> body.put("encryption", Map.of("keySecret", secret)));
+            // An encrypted volume needs a new group.
+            String wait = body.containsKey("encryption") ? "?wait=30s" : "";
+            Answer<JsonNode> answer = session.client()
+                    .exchange(ApiRequest.of("POST", VOLUMES + wait).json(body));
             JsonNode volume = answer.body();
             boolean ready = answer.status() != ACCEPTED;
             session.printAnswer(
@@ -249,6 +257,9 @@ public final class VolumeCommands extends CliCommand.Group {
             if (usage.path("borrowedBytes").asLong() > 0) {
                 table.row(
                         "borrowed", ByteSize.format(usage.path("borrowedBytes").asLong()) + ", stored by its source");
+            }
+            if (volume.has("encryption")) {
+                table.row("encryption", volume.at("/encryption/message").asText());
             }
             if (volume.hasNonNull("historySince")) {
                 Duration window =

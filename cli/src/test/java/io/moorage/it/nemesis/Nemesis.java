@@ -237,7 +237,8 @@ final class Nemesis {
     private String commandToRepeat() {
         String names = faults.stream().map(Fault::name).collect(Collectors.joining(","));
         return "SEED=" + seed + " ROUNDS=1 SECONDS_EACH=" + length.toSeconds() + " NODES=" + nodes + " FAULTS=" + names
-                + " WORKLOADS=" + String.join(",", workloadNames) + " bench/nemesis.sh";
+                + " WORKLOADS=" + String.join(",", workloadNames) + " ENCRYPTED="
+                + Boolean.getBoolean("nemesis.encrypted") + " bench/nemesis.sh";
     }
 
     /**

@@ -3,6 +3,7 @@ package io.moorage.client.cluster;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Role;
 import io.moorage.protocol.v1.Volume;
 import java.util.Collections;
@@ -51,6 +52,10 @@ public final class GroupSnapshot {
 
     public GroupId id() {
         return id;
+    }
+
+    public GroupKeys keys() {
+        return new GroupKeys(this);
     }
 
     /** The leader's replica; empty if no node that answers leads the group. */
@@ -147,10 +152,19 @@ public final class GroupSnapshot {
     public boolean hasLostMajority() {
         List<Member> members = longestLog().getMembersList();
         long voting = members.stream()
-                .filter(member -> is(ReplicaHealth.VOTING, member.getNodeId()))
+                .filter(member -> is(ReplicaHealth.VOTING, member.getNodeId())
+                        || replica(member.getNodeId())
+                                .filter(GroupSnapshot::isSuspended)
+                                .isPresent())
                 .count();
         boolean hasMembers = replicas.values().stream().anyMatch(GroupSnapshot::knowsMembers);
         return hasMembers && voting <= members.size() / 2;
+    }
+
+    /** Whether a replica is stopped because of its keys, and will return with all its data. */
+    public static boolean isSuspended(ReplicaInfo replica) {
+        return replica.getState() == ReplicaState.REPLICA_STATE_LOCKED
+                || replica.getState() == ReplicaState.REPLICA_STATE_REWRITING;
     }
 
     /** Of the replicas that know members, the one with the longest log: the latest term and then the highest index. */

@@ -32,6 +32,7 @@ public interface ControlPlane extends AutoCloseable {
      * @param consistency UNSPECIFIED = QUORUM
      * @param owner user who creates and owns the volume; "" = no owner
      * @param cloneFrom empty = the volume begins without entries
+     * @param encryption empty = not encrypted
      */
     record VolumeRequest(
             String name,
@@ -42,7 +43,8 @@ public interface ControlPlane extends AutoCloseable {
             Map<String, String> labels,
             String owner,
             Optional<CloneOrigin> cloneFrom,
-            Reduction reduction) {
+            Reduction reduction,
+            Optional<KeyChoice> encryption) {
         /** A volume that is no clone. */
         public VolumeRequest(
                 String name,
@@ -61,7 +63,8 @@ public interface ControlPlane extends AutoCloseable {
                     labels,
                     owner,
                     Optional.empty(),
-                    new Reduction(Optional.empty(), Optional.empty()));
+                    new Reduction(Optional.empty(), Optional.empty()),
+                    Optional.empty());
         }
     }
 
@@ -76,10 +79,19 @@ public interface ControlPlane extends AutoCloseable {
             Optional<Map<String, String>> labels,
             Optional<ChangeRetention> changes,
             Optional<Duration> historyWindow,
-            Reduction reduction) {}
+            Reduction reduction,
+            Optional<KeyChoice> encryption) {}
 
     /** How a volume saves space; empty fields keep their present or default value. */
     record Reduction(Optional<Codec> compression, Optional<Boolean> deduplication) {}
+
+    /**
+     * The keys of an encrypted volume; a field that is null stays as it is.
+     *
+     * @param keySecret the Secret with the wrapping key
+     * @param keyGeneration a higher one replaces the data key
+     */
+    record KeyChoice(String keySecret, Integer keyGeneration) {}
 
     /**
      * Progress of a change.

@@ -1,6 +1,7 @@
 package io.moorage.client.control;
 
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupKeys;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.protocol.GroupId;
@@ -20,9 +21,33 @@ import java.util.Optional;
  * @param replicas how many copies there should be
  * @param reason why the phase is not READY, or ""
  * @param members the replicas of its home group
+ * @param encryption empty if it is not encrypted
  */
 public record ManagedVolume(
-        Volume volume, GroupId group, int replicas, Phase phase, String reason, List<ReplicaStatus> members) {
+        Volume volume,
+        GroupId group,
+        int replicas,
+        Phase phase,
+        String reason,
+        List<ReplicaStatus> members,
+        Optional<EncryptionState> encryption) {
+    public ManagedVolume(
+            Volume volume, GroupId group, int replicas, Phase phase, String reason, List<ReplicaStatus> members) {
+        this(volume, group, replicas, phase, reason, members, Optional.empty());
+    }
+
+    /**
+     * How a volume is encrypted.
+     *
+     * @param keySecret the Secret with its wrapping key; null if that is in Vault
+     * @param keyGeneration of the data key that it has or is to get
+     * @param ready whether all data has that key, and the wrapping key can be used
+     */
+    public record EncryptionState(String keySecret, int keyGeneration, boolean ready, String message) {}
+
+    public ManagedVolume withEncryption(Optional<EncryptionState> state) {
+        return new ManagedVolume(volume, group, replicas, phase, reason, members, state);
+    }
 
     /** PENDING -> READY <-> DEGRADED <-> UNAVAILABLE; DELETING and DELETED follow a deletion. */
     public enum Phase {
@@ -47,7 +72,7 @@ public record ManagedVolume(
      * @param role leader, follower, candidate, listener or unknown
      * @param lag committed log entries that it has to apply yet; -1 = unknown
      * @param missingExtents extents that it has to fetch yet; -1 = unknown
-     * @param state ready, catching-up, failed, joining, damaged or unreachable
+     * @param state ready, catching-up, failed, joining, damaged, locked, rewriting or unreachable
      */
     public record ReplicaStatus(String node, String nodeId, String role, long lag, long missingExtents, String state) {}
 
@@ -71,7 +96,10 @@ public record ManagedVolume(
                     groupId,
                     replicas,
                     Phase.UNAVAILABLE,
-                    "its group has no leader: " + readyOfAll + "answer",
+                    group.map(GroupSnapshot::keys)
+                            .filter(GroupKeys::isLocked)
+                            .map(GroupKeys::lockReason)
+                            .orElse("its group has no leader: " + readyOfAll + "answer"),
                     statuses);
         }
         Optional<String> dataProblem = cluster.problemOfData(volume);
@@ -106,6 +134,8 @@ public record ManagedVolume(
             case REPLICA_STATE_CATCHING_UP -> "catching-up";
             case REPLICA_STATE_JOINING -> "joining";
             case REPLICA_STATE_DAMAGED -> "damaged";
+            case REPLICA_STATE_LOCKED -> "locked";
+            case REPLICA_STATE_REWRITING -> "rewriting";
             default -> "failed";
         };
     }

@@ -264,6 +264,7 @@ public final class MembershipPlanner {
      */
     private static boolean isLeftover(ReplicaInfo replica) {
         return replica.getMembersCount() > 0
+                || replica.getState() == ReplicaState.REPLICA_STATE_LOCKED
                 || replica.getState() == ReplicaState.REPLICA_STATE_FAILED
                 || replica.getState() == ReplicaState.REPLICA_STATE_DAMAGED;
     }

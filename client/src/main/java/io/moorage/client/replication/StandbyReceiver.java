@@ -73,7 +73,8 @@ final class StandbyReceiver {
         switch (request.getOperationCase()) {
             case GREET ->
                 response.setState(replication.update(own -> RoleChanges.observe(own, request.getGreet())).toBuilder()
-                        .clearFence());
+                                .clearFence())
+                        .setEncrypted(replication.read().getSpec().getForm().getKeyGeneration() > 0);
             case BEGIN -> response.setState(begin(request.getBegin()));
             case ADVANCE ->
                 replication.set(inRound(replication.read(), request.getAdvance())

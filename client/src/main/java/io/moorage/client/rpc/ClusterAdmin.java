@@ -9,17 +9,24 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.CreateGroupRequest;
 import io.moorage.protocol.v1.DescribeRequest;
 import io.moorage.protocol.v1.DescribeResponse;
+import io.moorage.protocol.v1.EraseReplicaRequest;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ErrorDetail;
+import io.moorage.protocol.v1.GetKeysRequest;
+import io.moorage.protocol.v1.KeyNotes;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeServiceGrpc;
 import io.moorage.protocol.v1.ReconfigureGroupRequest;
 import io.moorage.protocol.v1.RecoverGroupRequest;
 import io.moorage.protocol.v1.RemoveGroupRequest;
 import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.protocol.v1.RewriteReplicaRequest;
 import io.moorage.protocol.v1.Role;
+import io.moorage.protocol.v1.SetKeyNotesRequest;
+import io.moorage.protocol.v1.SetKeysRequest;
 import io.moorage.protocol.v1.StartScrubRequest;
 import io.moorage.protocol.v1.TransferLeadershipRequest;
+import io.moorage.protocol.v1.UnwrappedRing;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -189,6 +196,47 @@ public final class ClusterAdmin {
                 .build();
         return GroupId.of(call(nodeAddress, CHANGE_TIMEOUT, stub -> stub.recoverGroup(request))
                 .getGroupId());
+    }
+
+    /** Returns the data keys that a node has in memory. */
+    public UnwrappedRing getKeys(String nodeAddress, GroupId group) {
+        GetKeysRequest request =
+                GetKeysRequest.newBuilder().setGroupId(group.toBytes()).build();
+        return call(nodeAddress, CHANGE_TIMEOUT, stub -> stub.getKeys(request));
+    }
+
+    /** Stores a key ring beside a replica, and unlocks it. */
+    public void setKeys(String nodeAddress, GroupId group, UnwrappedRing keys) {
+        SetKeysRequest request = SetKeysRequest.newBuilder()
+                .setGroupId(group.toBytes())
+                .setKeys(keys)
+                .build();
+        call(nodeAddress, CHANGE_TIMEOUT, stub -> stub.setKeys(request));
+    }
+
+    /** Stores notes beside a replica, and locks it if they say that the key is revoked. */
+    public void setKeyNotes(String nodeAddress, GroupId group, KeyNotes notes) {
+        SetKeyNotesRequest request = SetKeyNotesRequest.newBuilder()
+                .setGroupId(group.toBytes())
+                .setNotes(notes)
+                .build();
+        call(nodeAddress, CHANGE_TIMEOUT, stub -> stub.setKeyNotes(request));
+    }
+
+    /** Rewrites a replica with the active key, once it has applied a log index. It is stopped meanwhile. */
+    public void rewriteReplica(String nodeAddress, GroupId group, long minIndex) {
+        RewriteReplicaRequest request = RewriteReplicaRequest.newBuilder()
+                .setGroupId(group.toBytes())
+                .setMinIndex(minIndex)
+                .build();
+        call(nodeAddress, JOIN_TIMEOUT, stub -> stub.rewriteReplica(request));
+    }
+
+    /** Deletes a replica whose key is revoked and whose volumes are abandoned. */
+    public void eraseReplica(String nodeAddress, GroupId group) {
+        EraseReplicaRequest request =
+                EraseReplicaRequest.newBuilder().setGroupId(group.toBytes()).build();
+        call(nodeAddress, CHANGE_TIMEOUT, stub -> stub.eraseReplica(request));
     }
 
     private String leaderAddress(GroupId group) {

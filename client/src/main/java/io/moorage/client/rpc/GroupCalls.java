@@ -3,6 +3,7 @@ package io.moorage.client.rpc;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.cluster.GroupKeys;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AwaitRequest;
@@ -273,6 +274,9 @@ public final class GroupCalls implements AutoCloseable {
                     }
                 }
             }
+            if (!uncertain) {
+                directory.checkUnlockable(group);
+            }
             if (!backoff.pause(retryAfterMs)) {
                 throw unavailable(group, last, uncertain);
             }
@@ -322,6 +326,7 @@ public final class GroupCalls implements AutoCloseable {
                     }
                 }
             }
+            directory.checkUnlockable(group);
             if (!backoff.pause(0)) {
                 throw unavailable(group, last, false);
             }
@@ -349,7 +354,10 @@ public final class GroupCalls implements AutoCloseable {
             return failure(last, uncertain, null);
         }
         String nodes = directory.unreachable();
-        String reason = (last == null ? "it has no leader that a majority follows" : last.getMessage())
+        String reason = directory
+                        .locked(group)
+                        .map(GroupKeys::lockReason)
+                        .orElse(last == null ? "it has no leader that a majority follows" : last.getMessage())
                 + (nodes.isEmpty() ? "" : "; these nodes do not answer: " + nodes);
         return new MoorageException(
                 ErrorCode.ERROR_CODE_UNAVAILABLE,

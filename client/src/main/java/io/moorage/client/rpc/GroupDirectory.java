@@ -1,9 +1,13 @@
 package io.moorage.client.rpc;
 
+import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupKeys;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.Role;
@@ -58,6 +62,7 @@ public final class GroupDirectory {
     private long routedNanos = refreshedNanos;
 
     private volatile String unreachable = "";
+    private volatile ClusterSnapshot routed = snapshot;
 
     public GroupDirectory(ClusterAdmin admin) {
         this.admin = admin;
@@ -139,7 +144,23 @@ public final class GroupDirectory {
                 .filter(node -> !node.reachable())
                 .map(NodeReport::address)
                 .collect(Collectors.joining(", "));
+        routed = new ClusterSnapshot(nodes);
         routedNanos = System.nanoTime();
+    }
+
+    /** Returns the keys of a group that was locked at the last query. */
+    Optional<GroupKeys> locked(GroupId group) {
+        return routed.group(group).map(GroupSnapshot::keys).filter(GroupKeys::isLocked);
+    }
+
+    /** @throws MoorageException KEY_UNAVAILABLE if the operator has failed to unlock the group, so that waiting is futile */
+    public void checkUnlockable(GroupId group) {
+        if (locked(group).isPresent()) {
+            findLeaders();
+            locked(group).filter(keys -> !keys.notes().getProblem().isEmpty()).ifPresent(keys -> {
+                throw new MoorageException(ErrorCode.ERROR_CODE_KEY_UNAVAILABLE, keys.lockReason());
+            });
+        }
     }
 
     /** Addresses of the nodes that did not answer the last query, for messages; "" if all did. */

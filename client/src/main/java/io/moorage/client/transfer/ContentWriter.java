@@ -147,6 +147,9 @@ public final class ContentWriter {
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE) {
                 directory.refresh();
+                if (!e.mayHaveTakenEffect()) {
+                    directory.checkUnlockable(volume.group());
+                }
             }
             if (e.code() == ErrorCode.ERROR_CODE_DISK_FULL && placement.hasRoom(volume, options)) {
                 throw MoorageException.retryable(

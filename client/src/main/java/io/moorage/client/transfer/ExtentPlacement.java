@@ -67,6 +67,7 @@ final class ExtentPlacement {
 
     /** Chooses a group for the next extents of a volume. */
     Place choose(VolumeRef volume, CallOptions options) {
+        directory.checkUnlockable(volume.group());
         ClusterSnapshot cluster = directory.recentSnapshot();
         Optional<GroupSnapshot> home = cluster.group(volume.group());
         if (home.filter(GroupSnapshot::knowsDataGroups).isEmpty()) {

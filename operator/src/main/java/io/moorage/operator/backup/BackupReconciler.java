@@ -267,6 +267,9 @@ public final class BackupReconciler implements Reconciler<Backup> {
                         + state.resource().getMetadata().getUid()));
         Optional.ofNullable(CustomResources.annotations(backup).get(ScheduledBackupReconciler.SCHEDULE))
                 .ifPresent(schedule -> tags.add(RepositoryMaintenance.SCHEDULE_TAG + "=" + schedule));
+        if (CustomResources.isEncrypted(state.resource())) {
+            tags.add(VolumeBackup.ENCRYPTED + "=true");
+        }
         StoredBackup stored =
                 copy.run(time, state.cluster().getMetadata().getName(), SavedResources.yaml(kubernetes, state), tags);
         results.put(backup.getMetadata().getUid(), new Copied(stored, copy.progress()));

@@ -9,11 +9,13 @@ import io.moorage.backup.repository.RepositoryException;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.RestoreSource;
 import io.moorage.operator.backup.CopyTasks.CopyTask;
 import io.moorage.operator.common.ClusterClients;
+import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.StoredLabels;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -154,6 +156,13 @@ public final class VolumeRestores {
                     choose(repository, source, resource.getMetadata().getName()),
                     source,
                     stored);
+            if (backup.tag(VolumeBackup.ENCRYPTED).isPresent()
+                    && !CustomResources.allowsUnencryptedCopy(resource)
+                    && stored.edit(UnaryOperator.identity()).getForm().getKeyGeneration() == 0) {
+                throw new RepositoryException(
+                        "the backup is of an encrypted volume; create this Volume anew with spec.encryption, or annotate it with "
+                                + Moorage.ALLOW_UNENCRYPTED_COPY + "=true");
+            }
             VolumeRestore restore = new VolumeRestore(repository, backup);
             VolumeRestore.Progress end = restore.run(
                     client.store(volume),

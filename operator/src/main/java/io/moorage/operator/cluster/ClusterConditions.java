@@ -57,6 +57,11 @@ final class ClusterConditions {
         List<GroupId> leaderless = groups.stream()
                 .map(DesiredGroup::id)
                 .filter(group -> !round.snapshot.hasLeader(group))
+                // An encrypted group depends on its key. Its Volume reports that.
+                .filter(group -> round.snapshot
+                        .group(group)
+                        .filter(found -> found.keys().exist())
+                        .isEmpty())
                 .filter(group -> !wasReady
                         || previous.groups().stream()
                                 .anyMatch(known -> round.plan

@@ -23,6 +23,7 @@ import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageUser;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeStatus;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.Names;
 import java.util.ArrayList;
@@ -61,7 +62,12 @@ final class ClusterInformers {
         List<EventSource<?, StorageCluster>> all = new ArrayList<>();
         LABELLED_TYPES.forEach(type -> all.add(labelled(type, context)));
         all.add(referring(
-                Volume.class, volume -> volume.getSpec().clusterRef().name(), volume -> Optional.empty(), context));
+                Volume.class,
+                volume -> volume.getSpec().clusterRef().name(),
+                // An encrypted volume waits for the keys of the group that its status names.
+                volume -> Optional.ofNullable(volume.getSpec().encryption() == null ? null : volume.getStatus())
+                        .map(VolumeStatus::group),
+                context));
         all.add(referring(
                 Snapshot.class,
                 snapshot -> snapshot.getStatus() == null

@@ -72,8 +72,10 @@ final class ClusterMetrics {
                                 each.getStatus().equals("True") ? 1 : 0))),
                 true);
         leader.register(
-                rows((id, status) ->
-                        status.groups().stream().map(group -> Row.of(tags(id, group), group.leader() == null ? 0 : 1))),
+                rows((id, status) -> status.groups().stream()
+                        .filter(group -> group.members().stream()
+                                .noneMatch(member -> member.state().equals("Locked")))
+                        .map(group -> Row.of(tags(id, group), group.leader() == null ? 0 : 1))),
                 true);
         replica.register(members((tags, member) -> Stream.of(Row.of(tags.and("state", member.state()), 1))), true);
         lag.register(

@@ -89,8 +89,10 @@ final class ClusterRound {
     /** Whether any one storage node can stop without costing a group its majority. */
     boolean canLoseNode() {
         return groups().stream()
-                .allMatch(id ->
-                        snapshot.group(id).filter(GroupSnapshot::canLoseMember).isPresent());
+                .allMatch(id -> isLocked(id)
+                        || snapshot.group(id)
+                                .filter(GroupSnapshot::canLoseMember)
+                                .isPresent());
     }
 
     /** Whether a majority of the members of each group is healthy, so that nothing is lost with the others. */
@@ -124,9 +126,17 @@ final class ClusterRound {
             Optional<String> problem = group.isEmpty()
                     ? Optional.of("it has no leader")
                     : group.get().problem(desiredReplicas(id));
-            problem.ifPresent(why -> groupProblems.add("group " + id + ": " + why));
+            problem.filter(why -> !isLocked(id)).ifPresent(why -> groupProblems.add("group " + id + ": " + why));
         }
         return groupProblems;
+    }
+
+    /** Whether a group cannot be unlocked. It serves nobody, so restarting its nodes does no harm. */
+    private boolean isLocked(GroupId id) {
+        return snapshot.group(id)
+                .map(GroupSnapshot::keys)
+                .filter(keys -> keys.isLocked() && !keys.notes().getProblem().isEmpty())
+                .isPresent();
     }
 
     /** How many members a group should have. */

@@ -294,7 +294,7 @@ final class ClusterStatusAssembler {
                 GroupMembers.countReady(members),
                 group.leaderId().map(Members::nameOf).orElse(null),
                 description.getSystem() ? Boolean.TRUE : null,
-                isDedicated(group.id(), plan) ? Boolean.TRUE : null,
+                group.keys().exist() || isDedicated(group.id(), plan) ? Boolean.TRUE : null,
                 (int) description.getVolumes(),
                 rounded(description.getStoredBytes()),
                 groupTasks.running(group.id()).orElse(null),

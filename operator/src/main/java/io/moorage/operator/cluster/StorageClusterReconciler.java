@@ -49,6 +49,7 @@ import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.keys.KeyTasks;
 import io.moorage.operator.volume.DeletedVolumes;
 import io.moorage.protocol.BuildVersion;
 import java.time.Duration;
@@ -85,6 +86,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link Applier} creates and updates the Kubernetes objects. {@link HeldPods} leaves waiting pods as they are.
  *   <li>{@link ScrubSchedule} starts scrubs that are due.
  *   <li>{@link GroupManager} creates, heals and balances Raft groups, in threads of its own.
+ *   <li>{@link KeyTasks} unlocks and locks encrypted groups, and changes their keys.
  *   <li>{@link RollingUpdate} deletes at most one outdated pod, and only while all groups are at full strength. Nodes of
  *       versions before TLS restart all at once.
  *   <li>{@link ExtentTasks} keeps the extents that groups store for each other in order, and moves some to emptier disks.
@@ -124,6 +126,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     private final GroupTasks groupTasks;
     private final GroupManager groupManager;
     private final ExtentTasks extentTasks;
+    private final KeyTasks keyTasks;
     private final DeletedVolumes deletedVolumes;
     private final ScrubSchedule scrubs;
     private final ClusterObserver observer;
@@ -154,6 +157,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         this.groupTasks = groupTasks;
         this.groupManager = new GroupManager(groupTasks, events);
         this.extentTasks = new ExtentTasks(groupTasks, clock);
+        this.keyTasks = new KeyTasks(kubernetes, events, clock);
         this.deletedVolumes = deletedVolumes;
         this.scrubs = new ScrubSchedule(events);
         this.observer = new ClusterObserver(clients, kubernetes);
@@ -268,6 +272,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 round.snapshot,
                 () -> endedGroupTasks.propagateEvent(id));
         round.busy |= changes.busy();
+        manageKeys(round, client);
         changes.blocked().forEach(blocked -> report(round, "GroupsBlocked", blocked));
         rollOut(round, context.getClient());
         extentTasks.run(
@@ -281,6 +286,18 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                         round.claims,
                         round.now)
                 .ifPresent(replacement -> replaceDisk(round, replacement, context.getClient()));
+    }
+
+    private void manageKeys(ClusterRound round, MoorageClient client) {
+        round.busy |= keyTasks.run(
+                round.cluster,
+                client,
+                round.snapshot,
+                new KeyTasks.Surroundings(
+                        () -> informers.get(round.cluster, Volume.class),
+                        name -> deletedVolumes.isDeleted(round.cluster, name),
+                        round.plan::isObsolete,
+                        (subject, task) -> groupTasks.startSlow(subject, "managing them", task, () -> {})));
     }
 
     private void replaceDisk(ClusterRound round, DiskReplacement replacement, KubernetesClient kubernetes) {

@@ -8,6 +8,7 @@ import io.javaoperatorsdk.operator.api.reconciler.PrimaryUpdateAndCacheUtils;
 import io.javaoperatorsdk.operator.processing.event.source.filter.OnUpdateFilter;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.Volume;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -90,5 +91,15 @@ public final class CustomResources {
                 .build());
         empty.setStatus(status);
         return empty;
+    }
+
+    /** Whether a volume is encrypted, or is to be. A clone is without saying so in its spec. */
+    public static boolean isEncrypted(Volume volume) {
+        return volume.getSpec().encryption() != null
+                || volume.getStatus() != null && volume.getStatus().keyGeneration() != null;
+    }
+
+    public static boolean allowsUnencryptedCopy(Volume volume) {
+        return "true".equals(annotations(volume).get(Moorage.ALLOW_UNENCRYPTED_COPY));
     }
 }

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /**
  * Ids of Raft groups. An id follows from the purpose of the group, so that creating a group twice creates one group.
@@ -18,6 +19,9 @@ import java.util.UUID;
  * are immutable.
  */
 public final class GroupIds {
+    /** Well above the largest count in spec.groups. */
+    private static final int MAX_POOL_ORDINAL = 512;
+
     private final Map<GroupId, GroupId> successors;
 
     private GroupIds(Map<GroupId, GroupId> successors) {
@@ -33,8 +37,20 @@ public final class GroupIds {
                 + cluster.getMetadata().getName() + "/" + replicas + "/" + ordinal);
     }
 
+    /** Whether a group is one of those that the cluster's volumes share. */
+    public boolean isOfPool(HasMetadata cluster, GroupId group) {
+        return IntStream.of(1, 3, 5, 7)
+                .anyMatch(replicas -> IntStream.range(0, MAX_POOL_ORDINAL)
+                        .anyMatch(ordinal ->
+                                current(ofPool(cluster, replicas, ordinal)).equals(group)));
+    }
+
+    /** Whether a volume needs a group of its own. Encryption implies that, unless the volume has adopted data in another group. */
     public static boolean isDedicated(Volume volume) {
-        return volume.getSpec().isolation() == Isolation.DEDICATED;
+        return volume.getSpec().isolation() == Isolation.DEDICATED
+                || volume.getSpec().encryption() != null
+                        && ofDedicated(volume)
+                                .equals(named("volume/" + volume.getMetadata().getUid()));
     }
 
     /**

@@ -65,6 +65,8 @@ public final class GroupMembers {
             case REPLICA_STATE_READY -> "Ready";
             case REPLICA_STATE_CATCHING_UP -> "CatchingUp";
             case REPLICA_STATE_JOINING -> "Joining";
+            case REPLICA_STATE_LOCKED -> "Locked";
+            case REPLICA_STATE_REWRITING -> "Rewriting";
             default -> "Failed";
         };
     }

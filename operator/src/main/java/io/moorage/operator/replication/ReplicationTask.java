@@ -16,6 +16,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.replication.RoleChanges;
 import io.moorage.client.replication.VolumeReplication;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.SiteTypes.ReplicateTo;
 import io.moorage.crds.SiteTypes.Site;
 import io.moorage.crds.SiteTypes.SiteType;
@@ -23,6 +24,7 @@ import io.moorage.operator.backup.RepositoryAccess;
 import io.moorage.operator.common.Explanation;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicationState;
+import io.moorage.protocol.v1.StandbyResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -59,9 +61,15 @@ final class ReplicationTask implements AutoCloseable {
      *
      * @param target null if the Volume has none
      * @param site empty if the cluster has none of the target's name
+     * @param needsEncryption whether the target must be encrypted at rest
      */
     record Assignment(
-            MoorageClient client, VolumeRef volume, String namespace, ReplicateTo target, Optional<Site> site) {}
+            MoorageClient client,
+            VolumeRef volume,
+            String namespace,
+            ReplicateTo target,
+            Optional<Site> site,
+            boolean needsEncryption) {}
 
     /** @param sinceMs the target has all writes before this time, in milliseconds since the epoch */
     record Lag(Backlog backlog, long sinceMs) {}
@@ -195,8 +203,11 @@ final class ReplicationTask implements AutoCloseable {
             String name = Objects.requireNonNullElse(assignment.target.volume(), assignment.volume.name());
             Map<Credential, String> credentials =
                     secrets.credentials(assignment.namespace, site.credentialsSecretRef());
+            if (assignment.needsEncryption && site.type() != SiteType.MOORAGE) {
+                throw notEncrypted("a bucket gets its files decrypted. If the bucket protects them,");
+            }
             target = site.type() == SiteType.MOORAGE
-                    ? new StandbyTarget(new StandbyConnection(site.endpoint(), name, credentials))
+                    ? new StandbyTarget(checkingEncryption(new StandbyConnection(site.endpoint(), name, credentials)))
                     : new BucketMirror(
                             new TargetLocation(
                                             "s3://" + name,
@@ -207,6 +218,22 @@ final class ReplicationTask implements AutoCloseable {
                             name);
         }
         return sender.send(target, assignment.target.allowMassDeletion());
+    }
+
+    /** Each round begins with a greeting, so no data is sent after this has failed. */
+    private StandbyTarget.Transport checkingEncryption(StandbyTarget.Transport transport) {
+        return (request, body) -> {
+            StandbyResponse response = transport.call(request, body);
+            if (assignment.needsEncryption && request.hasGreet() && !response.getEncrypted()) {
+                throw notEncrypted("the standby is not. Give it spec.encryption, or");
+            }
+            return response;
+        };
+    }
+
+    private static IOException notEncrypted(String why) {
+        return new IOException("this volume is encrypted, and " + why + " annotate this Volume with "
+                + Moorage.ALLOW_UNENCRYPTED_COPY + "=true");
     }
 
     /** Returns null if all is well. */

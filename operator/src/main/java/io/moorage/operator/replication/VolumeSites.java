@@ -116,7 +116,12 @@ public final class VolumeSites implements AutoCloseable {
         ReplicationTask task = ensureTask(
                 resource,
                 new ReplicationTask.Assignment(
-                        client, volume, resource.getMetadata().getNamespace(), spec.replicateTo(), site));
+                        client,
+                        volume,
+                        resource.getMetadata().getNamespace(),
+                        spec.replicateTo(),
+                        site,
+                        CustomResources.isEncrypted(resource) && !CustomResources.allowsUnencryptedCopy(resource)));
         try {
             ReplicationState state = client.store(volume).replication().update(own -> declare(own, spec));
             if (spec.replicateTo() == null && isPlain(state)) {

@@ -16,6 +16,7 @@ import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.StoredLabels;
+import io.moorage.operator.keys.NotedVolumes;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ErrorCode;
@@ -117,6 +118,9 @@ public final class DeletedVolumes {
                 volumes.stream().map(volume -> volume.getMetadata().getName()).collect(Collectors.toSet()),
                 resources,
                 now);
+        nodes.groups().stream()
+                .filter(group -> group.keys().isLocked())
+                .forEach(group -> found.put(group.id(), NotedVolumes.deleted(group, cluster)));
         Optional<MoorageException> failure = Optional.empty();
         for (GroupSnapshot group : nodes.ledGroups()) {
             try {
@@ -144,6 +148,12 @@ public final class DeletedVolumes {
                 .sorted(NEXT_FIRST)
                 .limit(MAX_LISTED)
                 .toList();
+    }
+
+    /** Whether the Kubernetes API confirms that a user has deleted a Volume. @throws MoorageException if it does not answer */
+    public boolean isDeleted(StorageCluster cluster, String volume) {
+        Round round = new Round(cluster, Set.of(), Set.of(), clock.instant());
+        return round.isConfirmed() && !round.exists(volume);
     }
 
     /** Frees the memory of a deleted cluster. */

@@ -43,6 +43,7 @@ final class SharedGroupSelector {
                 catalog.group(GroupId.parse(group.id()))
                         .filter(candidate -> candidate.hasLeader()
                                 && candidate.volumesKnown()
+                                && !candidate.group().keys().exist()
                                 && !candidate.group().isClosed())
                         .ifPresent(candidates::add);
             }

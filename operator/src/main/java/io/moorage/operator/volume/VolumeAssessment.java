@@ -104,9 +104,6 @@ record VolumeAssessment(
     /** The fields of a spec that ask for features which storage nodes do not have yet; empty if there are none. */
     static Optional<Explanation> unsupportedFields(VolumeSpec spec) {
         List<String> fields = new ArrayList<>();
-        if (spec.encryption() != null) {
-            fields.add("spec.encryption");
-        }
         if (spec.tiering() != null) {
             fields.add("spec.tiering");
         }
@@ -122,6 +119,7 @@ record VolumeAssessment(
     private static Optional<Explanation> degraded(
             Volume resource, StorageCluster cluster, GroupVolumes group, io.moorage.protocol.v1.Volume volume) {
         List<Explanation> all = new ArrayList<>();
+        VolumeEncryption.problem(resource, cluster, group).ifPresent(all::add);
         group.cluster().problemOfData(volume).ifPresent(problem -> all.add(new Explanation("DataNotReady", problem)));
         int desired = desiredMembers(cluster, group);
         otherNumberOfReplicas(resource, cluster, group, volume).ifPresent(all::add);

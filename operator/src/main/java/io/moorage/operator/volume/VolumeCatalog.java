@@ -51,6 +51,10 @@ public final class VolumeCatalog {
     }
 
     private static Optional<List<Volume>> volumes(VolumeOperations operations, GroupSnapshot group) {
+        if (group.keys().exist() && group.leader().isEmpty()) {
+            // It may be locked. Its notes name its volumes.
+            return Optional.empty();
+        }
         Consistency consistency =
                 group.leader().isPresent() ? Consistency.CONSISTENCY_QUORUM : Consistency.CONSISTENCY_EVENTUAL;
         try {
@@ -88,7 +92,8 @@ public final class VolumeCatalog {
     private boolean hasStoppedReplica(GroupId id) {
         return snapshot.group(id).stream()
                 .flatMap(group -> group.replicas().values().stream())
-                .anyMatch(replica -> replica.getState() == ReplicaState.REPLICA_STATE_FAILED);
+                .anyMatch(replica ->
+                        replica.getState() == ReplicaState.REPLICA_STATE_FAILED || GroupSnapshot.isSuspended(replica));
     }
 
     /** A clause that names the storage nodes that did not answer, to be appended to a message; "" if all did. */
@@ -158,6 +163,13 @@ public final class VolumeCatalog {
             return volumes.values().stream()
                     .filter(volume -> volume.getSpec().getName().equals(name))
                     .findFirst();
+        }
+
+        /** Extents of all volumes of the group that are still to be rewritten. */
+        long outdatedExtents() {
+            return volumes.values().stream()
+                    .mapToLong(Volume::getOutdatedExtents)
+                    .sum();
         }
 
         /** Number of volumes in the group, including those that are about to be created. */

@@ -91,6 +91,11 @@ final class VolumeLifecycle {
         }
         boolean paused = CustomResources.isPaused(cluster);
         VolumeLocation location = locate(volume, cluster, catalog.get());
+        Optional<VolumeAssessment> waiting =
+                created ? Optional.empty() : VolumeEncryption.awaitGroup(volume, cluster, location);
+        if (waiting.isPresent()) {
+            return waiting;
+        }
         if (location instanceof VolumeLocation.Unavailable unavailable) {
             return Optional.of(VolumeAssessment.unavailable(unavailable.why()));
         } else if (location instanceof VolumeLocation.Existing existing) {
@@ -130,7 +135,7 @@ final class VolumeLifecycle {
         try {
             return new VolumeCloning(catalogs.operations(cluster), events, resource, group)
                     .step(
-                            desiredSpec(resource, cluster),
+                            VolumeEncryption.apply(desiredSpec(resource, cluster), group),
                             complete -> update(
                                     resource, cluster, new VolumeLocation.Existing(group, complete, false), false));
         } finally {
@@ -142,7 +147,7 @@ final class VolumeLifecycle {
         if (volume.getSpec().cloneFrom() != null) {
             return cloneInto(volume, cluster, group);
         }
-        io.moorage.protocol.v1.VolumeSpec desired = desiredSpec(volume, cluster);
+        io.moorage.protocol.v1.VolumeSpec desired = VolumeEncryption.apply(desiredSpec(volume, cluster), group);
         catalogs.deletions().readLock().lock();
         try {
             io.moorage.protocol.v1.Volume created = catalogs.operations(cluster)
@@ -199,7 +204,8 @@ final class VolumeLifecycle {
                             + volume.getUsage().getEntries() + " entries ("
                             + ByteSize.formatQuantity(volume.getUsage().getLogicalBytes()) + ")");
         }
-        io.moorage.protocol.v1.VolumeSpec desired = desiredSpec(volume.getSpec(), resource, cluster);
+        io.moorage.protocol.v1.VolumeSpec desired =
+                VolumeEncryption.apply(desiredSpec(volume.getSpec(), resource, cluster), group);
         if (desired.equals(volume.getSpec()) || paused) {
             return VolumeAssessment.existing(resource, cluster, group, volume, Optional.empty());
         }

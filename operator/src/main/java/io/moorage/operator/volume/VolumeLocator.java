@@ -1,6 +1,7 @@
 package io.moorage.operator.volume;
 
 import io.moorage.client.MoorageException;
+import io.moorage.client.cluster.GroupKeys;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
@@ -74,6 +75,9 @@ final class VolumeLocator {
         if (status != null && status.group() != null) {
             GroupId id = groupIds.current(GroupId.parse(status.group()));
             Optional<GroupVolumes> group = catalog.group(id);
+            if (group.isPresent() && group.get().group().keys().isLocked()) {
+                return locked(group.get());
+            }
             if (group.isPresent()) {
                 return status.volumeId() == null
                         ? new VolumeLocation.Assigned(group.get())
@@ -138,6 +142,12 @@ final class VolumeLocator {
         if (holders.size() == 1) {
             return adopt(holders.get(0));
         }
+        Optional<GroupVolumes> locked = catalog.groups().stream()
+                .filter(group -> group.group().keys().isLocked() && mayHold(group))
+                .findFirst();
+        if (locked.isPresent()) {
+            return locked(locked.get());
+        }
         Optional<String> unknown = groupWithUnknownVolumes();
         if (unknown.isPresent()) {
             return new VolumeLocation.Unavailable(
@@ -155,6 +165,20 @@ final class VolumeLocator {
         return GroupIds.isDedicated(volume)
                 ? dedicatedGroup()
                 : SharedGroupSelector.select(cluster, catalog, volume.getSpec().replicas());
+    }
+
+    /** Whether a group that does not answer may hold the volume or its source. The notes of an encrypted one tell. */
+    private boolean mayHold(GroupVolumes group) {
+        GroupKeys keys = group.group().keys();
+        return keys.notes().getVolumesCount() == 0
+                || keys.keeps(name)
+                || volume.getSpec().cloneFrom() != null
+                        && keys.keeps(volume.getSpec().cloneFrom().volume());
+    }
+
+    private static VolumeLocation locked(GroupVolumes group) {
+        return new VolumeLocation.Unavailable(
+                VolumeEncryption.KEY_UNAVAILABLE, group.group().keys().lockReason());
     }
 
     private List<GroupVolumes> holders(String volumeName) {
@@ -225,7 +249,7 @@ final class VolumeLocator {
     /** A group whose volumes are unknown, because it or all of its nodes do not answer. */
     private Optional<String> groupWithUnknownVolumes() {
         Optional<String> silent = catalog.groups().stream()
-                .filter(group -> !group.volumesKnown())
+                .filter(group -> !group.volumesKnown() && mayHold(group))
                 .map(group -> group.id().toString())
                 .findFirst();
         if (silent.isPresent() || catalog.snapshot().isComplete() || cluster.getStatus() == null) {

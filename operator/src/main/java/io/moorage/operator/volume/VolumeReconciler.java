@@ -63,6 +63,8 @@ public final class VolumeReconciler implements Reconciler<Volume> {
     /** Minimal time between two statuses that differ only in usage. */
     private static final Duration USAGE_INTERVAL = Duration.ofSeconds(20);
 
+    private static final Duration KEY_CHANGE_INTERVAL = Duration.ofSeconds(3);
+
     private final VolumeCatalogs catalogs;
     private final VolumeRestores restores;
     private final VolumeSites sites;
@@ -162,7 +164,9 @@ public final class VolumeReconciler implements Reconciler<Volume> {
             // The selected group is in the status now; the next step creates the volume there.
             return reconcile(writeAtOnce(volume, status, context), context);
         }
-        Duration next = retryDelays.until(assessment.next(), volume);
+        Duration next = VolumeEncryption.isChanging(status)
+                ? KEY_CHANGE_INTERVAL
+                : retryDelays.until(assessment.next(), volume);
         if (assessment.ready()) {
             ScheduledSnapshots snapshots = new ScheduledSnapshots(
                     context.getClient(), snapshot -> snapshotLifecycle.release(snapshot, name -> cluster), events);

@@ -64,7 +64,12 @@ final class VolumeStatusAssembler {
                     .used(ByteSize.formatQuantity(usage.getStoredBytes()))
                     .endpoints(new Endpoints(restEndpoint(volume, cluster), ApiEndpoints.s3(cluster)));
         }
-        return status.conditions(conditions(volume, cluster, assessment, now)).build();
+        return VolumeEncryption.report(
+                volume,
+                cluster,
+                assessment,
+                status.conditions(conditions(volume, cluster, assessment, now)).build(),
+                now);
     }
 
     private static String restEndpoint(Volume volume, StorageCluster cluster) {

@@ -11,6 +11,7 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.ServiceAccount;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
@@ -39,6 +40,7 @@ import io.moorage.crds.StorageUser;
 import io.moorage.crds.StorageUserSpecBuilder;
 import io.moorage.crds.StorageUserStatusBuilder;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeSpec.Encryption;
 import io.moorage.crds.VolumeSpec.Isolation;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.operator.cluster.StorageClusterReconciler.OperatorEnvironment;
@@ -57,10 +59,12 @@ import io.moorage.operator.volume.VolumeReconciler;
 import io.moorage.protocol.v1.Member;
 import io.moorage.testkit.DocumentedMetrics;
 import io.moorage.testkit.InProcessCluster;
+import io.moorage.testkit.TestControlPlane;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -246,6 +250,7 @@ class StorageClusterReconcilerTest {
             unchangedClusterCausesNoWrites();
             reportsInvalidScrubScheduleAndRunsValidOne();
             createsAndRemovesDedicatedGroupWithVolume(nodes);
+            createsEncryptedVolumeInItsOwnGroup(nodes);
         }
     }
 
@@ -505,6 +510,40 @@ class StorageClusterReconcilerTest {
             assertThat(nodes.client().admin().describe(Duration.ofSeconds(2)))
                     .allSatisfy(node -> assertThat(node.replicas()).hasSize(3));
         });
+    }
+
+    private void createsEncryptedVolumeInItsOwnGroup(InProcessCluster nodes) {
+        Volume volume = new Volume();
+        volume.setMetadata(new ObjectMetaBuilder().withName("sealed").build());
+        volume.setSpec(VolumeSpecBuilder.builder()
+                .clusterRef(new Reference("main"))
+                .replicas(1)
+                .encryption(new Encryption(new Reference("key"), null, null))
+                .build());
+
+        kubernetes.create(new SecretBuilder()
+                .withNewMetadata()
+                .withName("key")
+                .endMetadata()
+                .addToData("masterKey", Base64.getEncoder().encodeToString(new byte[32]))
+                .build());
+        kubernetes.create(volume);
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .untilAsserted(() -> assertThat(TestKubernetes.show(
+                                kubernetes
+                                        .get(Volume.class, "sealed")
+                                        .getStatus()
+                                        .conditions(),
+                                Moorage.ENCRYPTION_READY))
+                        .isEqualTo("True Encrypted"));
+        assertThat(TestControlPlane.findVolume(nodes.client(), "sealed")
+                        .orElseThrow()
+                        .volume()
+                        .getSpec()
+                        .getForm()
+                        .getKeyGeneration())
+                .isEqualTo(1);
     }
 
     /** Matches a number that has not changed since the last call. */

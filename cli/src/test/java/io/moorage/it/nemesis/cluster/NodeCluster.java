@@ -19,6 +19,7 @@ import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.testkit.Healer;
 import io.moorage.testkit.TestControlPlane;
+import io.moorage.testkit.TestKeyHolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,6 +51,7 @@ public final class NodeCluster implements AutoCloseable {
     private final List<MoorageClient> clients = new ArrayList<>();
     private final MoorageClient adminClient;
     private final Healer healer;
+    private final TestKeyHolder keys;
     private final List<GroupId> groups;
     private final VolumeRef volume;
     private final ExtentWorker extentWorker;
@@ -79,6 +81,7 @@ public final class NodeCluster implements AutoCloseable {
             clients.add(new MoorageClient(addresses, 8));
         }
         this.adminClient = new MoorageClient(addresses, 1);
+        this.keys = new TestKeyHolder(adminClient);
         this.healer = new Healer(adminClient, true, text -> log("healer: " + text));
         try {
             this.groups = createGroups();
@@ -110,6 +113,9 @@ public final class NodeCluster implements AutoCloseable {
     }
 
     private VolumeRef createVolume(GroupId home) {
+        if (Boolean.getBoolean("nemesis.encrypted")) {
+            return keys.createVolume(home, "nemesis");
+        }
         Consistency quorum = Consistency.CONSISTENCY_QUORUM;
         long id = TestControlPlane.createVolume(adminClient, home, "nemesis", quorum)
                 .getId();
@@ -281,6 +287,7 @@ public final class NodeCluster implements AutoCloseable {
             extentWorker.close();
         }
         healer.close();
+        keys.close();
         clients.forEach(MoorageClient::close);
         adminClient.close();
         killAll();

@@ -157,6 +157,7 @@ final class GroupCreation {
      */
     private Optional<NewGroup> completion(GroupSnapshot group) {
         boolean neverStarted = group.leader().isEmpty()
+                && !group.keys().exist()
                 && group.replicas().values().stream()
                         .allMatch(replica -> replica.getMembersCount() > 0
                                 && replica.getCommitIndex() == 0

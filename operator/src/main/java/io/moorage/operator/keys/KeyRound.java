@@ -1,0 +1,271 @@
+package io.moorage.operator.keys;
+
+import com.google.protobuf.ByteString;
+import io.moorage.client.MoorageClient;
+import io.moorage.client.MoorageException;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupKeys;
+import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.crds.Volume;
+import io.moorage.operator.common.EventRecorder;
+import io.moorage.operator.keys.WrappingKey.Cause;
+import io.moorage.operator.keys.WrappingKey.UnusableKeyException;
+import io.moorage.protocol.DataKey;
+import io.moorage.protocol.v1.KeyNotes;
+import io.moorage.protocol.v1.KeyRing;
+import io.moorage.protocol.v1.NotedVolume;
+import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.protocol.v1.ReplicaState;
+import io.moorage.protocol.v1.UnwrappedRing;
+import io.moorage.protocol.v1.WrappedKey;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One look at the keys of one group, and the next step. Encrypting, rotating the data key and decrypting are the same change:
+ *
+ * <ol>
+ *   <li>The new key is added to the ring.
+ *   <li>When all members have stored it, it becomes the active one. So no member ever has an entry without its key.
+ *   <li>One replica after the other is rewritten.
+ *   <li>When no replica uses the old key, it is dropped.
+ * </ol>
+ *
+ * Each step needs all members. Unlocking and wrapping anew do not. For one thread.
+ */
+final class KeyRound {
+    private static final Logger LOG = LoggerFactory.getLogger(KeyRound.class);
+
+    private final MoorageClient client;
+    private final ClusterSnapshot snapshot;
+    private final GroupSnapshot group;
+    private final GroupKeys keys;
+    private final KeyRing ring;
+    private final KeySources sources;
+    private final EventRecorder events;
+    private final List<Volume> volumes;
+
+    /** The Volume whose spec.encryption applies. Clones have none, and deleted volumes no Volume. */
+    private final Optional<Volume> owner;
+
+    private final String source;
+    private final KeySearch search;
+    private String problem = "";
+    private boolean hasChanged;
+
+    /** @param volumes those that are or will be in the group, oldest first */
+    KeyRound(
+            MoorageClient client,
+            ClusterSnapshot snapshot,
+            GroupSnapshot group,
+            List<Volume> volumes,
+            KeySources sources,
+            EventRecorder events) {
+        this.client = client;
+        this.snapshot = snapshot;
+        this.group = group;
+        this.keys = group.keys();
+        this.ring = keys.ring();
+        this.sources = sources;
+        this.events = events;
+        this.volumes = volumes;
+        this.owner = volumes.stream()
+                .filter(volume -> volume.getSpec().encryption() != null)
+                .findFirst();
+        this.source = owner.map(volume -> KeySources.sourceOf(volume.getSpec().encryption()))
+                .orElse(ring.getSource());
+        this.search = new KeySearch(sources, keys, source);
+    }
+
+    /** Returns whether something was changed, so that another round should follow. */
+    boolean run() {
+        if (!search.isComplete() && search.isReplaced()) {
+            // The wrapping key was overwritten. Running nodes still have the data keys.
+            forReplicas(
+                    replica -> replica.getState() != ReplicaState.REPLICA_STATE_LOCKED,
+                    address -> client.admin()
+                            .getKeys(address, group.id())
+                            .getSecretsList()
+                            .forEach(secret -> search.add(new DataKey(secret))));
+        }
+        if (!search.isComplete()) {
+            problem = search.problem();
+            return false;
+        }
+        KeyRing next = ring;
+        try {
+            next = search.isCurrent() && ownerUid().equals(ring.getOwnerUid()) ? nextStep() : wrapAnew();
+        } catch (UnusableKeyException e) {
+            problem = e.getMessage();
+        }
+        if (!next.equals(ring)) {
+            publish(next.toBuilder().setRevision(ring.getRevision() + 1).build());
+            if (hasChanged && !search.isCurrent() && ring.getKeysCount() > 0) {
+                owner.ifPresent(volume -> events.normal(
+                        volume, "KeyRewrapped", "the data key is now wrapped by the present key of " + source));
+            }
+        } else if (search.isRingUsable()) {
+            publish(ring);
+        }
+        return hasChanged;
+    }
+
+    /** Whether the wrapping key was deleted. */
+    boolean isKeyGone() {
+        return search.isGone();
+    }
+
+    /** @param mayLock whether the wrapping key has been gone for so long that running replicas are to be locked */
+    void writeNotes(Collection<NotedVolume> noted, boolean mayLock) {
+        boolean isRevoked = keys.isLocked()
+                ? search.isCertain()
+                : mayLock && group.description().getVolumes() > 0;
+        KeyNotes notes = KeyNotes.newBuilder()
+                .addAllVolumes(noted)
+                .setProblem(problem)
+                .setRevoked(isRevoked)
+                .build();
+        forReplicas(
+                replica -> replica.hasKeys() && !replica.getKeys().getNotes().equals(notes),
+                address -> client.admin().setKeyNotes(address, group.id(), notes));
+        if (!problem.isEmpty()) {
+            volumes.forEach(volume -> events.warning(volume, "KeyUnavailable", problem));
+        }
+    }
+
+    private String ownerUid() {
+        return owner.map(volume -> volume.getMetadata().getUid()).orElse(ring.getOwnerUid());
+    }
+
+    private KeyRing wrapAnew() throws UnusableKeyException {
+        KeyRing.Builder next =
+                ring.toBuilder().setSource(source).setOwnerUid(ownerUid()).clearKeys();
+        for (WrappedKey key : ring.getKeysList()) {
+            next.addKeys(wrap(search.key(key), key.getGeneration()));
+        }
+        return next.build();
+    }
+
+    /** Also proves that the key can be unwrapped, which a policy of the source may forbid. */
+    private WrappedKey wrap(DataKey key, int generation) throws UnusableKeyException {
+        WrappingKey wrapping = sources.open(source);
+        ByteString wrapped = wrapping.wrap(key);
+        if (wrapping.unwrap(wrapped).key().id() != key.id()) {
+            throw new UnusableKeyException(Cause.UNKNOWN, source + " returns another key than it has wrapped");
+        }
+        search.add(key);
+        return WrappedKey.newBuilder()
+                .setId(key.id())
+                .setGeneration(generation)
+                .setWrapped(wrapped)
+                .build();
+    }
+
+    /** A Volume that adopts encrypted data without spec.encryption must not decrypt it. */
+    private int wantedGeneration() {
+        int active = keys.activeGeneration();
+        boolean isFieldRemoved = volumes.stream()
+                .anyMatch(volume -> volume.getMetadata().getUid().equals(ring.getOwnerUid()));
+        return owner.map(volume -> Math.max(
+                        active,
+                        Objects.requireNonNullElse(volume.getSpec().encryption().keyGeneration(), 1)))
+                .orElse(isFieldRemoved ? 0 : active);
+    }
+
+    private KeyRing nextStep() throws UnusableKeyException {
+        if (!isSettled() || rewriteNext()) {
+            return ring;
+        }
+        int active = keys.activeGeneration();
+        int wanted = wantedGeneration();
+        KeyRing.Builder onlyActive = ring.toBuilder().clearKeys().setCompleteGeneration(active);
+        ring.getKeysList().stream()
+                .filter(key -> key.getId() == ring.getActiveId())
+                .forEach(onlyActive::addKeys);
+        if (ring.getCompleteGeneration() != active || wanted == active) {
+            return onlyActive.build();
+        }
+        if (wanted == 0) {
+            return ring.toBuilder().setActiveId(DataKey.PLAIN).build();
+        }
+        Optional<WrappedKey> added = ring.getKeysList().stream()
+                .filter(key -> key.getGeneration() == wanted)
+                .findFirst();
+        return added.isPresent()
+                ? ring.toBuilder().setActiveId(added.get().getId()).build()
+                : onlyActive.addKeys(wrap(DataKey.random(), wanted)).build();
+    }
+
+    /** Whether all members are up to date and have the ring, none is joining, and extents of other groups have moved away. */
+    private boolean isSettled() {
+        return group.problem(group.replicationFactor()).isEmpty()
+                && group.replicas().size() == group.members().size()
+                && group.description().getExtentOwners() == 0
+                && group.replicas().values().stream()
+                        .allMatch(replica -> replica.getKeys().getRing().equals(ring));
+    }
+
+    /** Rewrites one replica that uses another key, the leader last; without a pause if the group is empty. Returns whether there was one. */
+    private boolean rewriteNext() {
+        List<String> outdated = group.memberIds().stream()
+                .filter(id ->
+                        !group.replicas().get(id).getKeys().getUsedIdsList().equals(List.of(ring.getActiveId())))
+                .sorted(Comparator.comparing(group.leaderId().orElseThrow()::equals))
+                .toList();
+        boolean isEmpty = group.description().getVolumes() == 0;
+        if (isEmpty && group.replicas().values().stream().anyMatch(replica -> replica.getAppliedIndex() == 0)) {
+            // A replica that restarted now might not find its members in its log.
+            return true;
+        }
+        try {
+            for (String id : outdated.subList(0, isEmpty ? outdated.size() : Math.min(1, outdated.size()))) {
+                client.admin()
+                        .rewriteReplica(
+                                address(id),
+                                group.id(),
+                                isEmpty ? 0 : group.description().getLastLogIndex());
+                hasChanged = true;
+            }
+        } catch (MoorageException e) {
+            volumes.forEach(volume -> events.warning(volume, "RewriteFailed", e.getMessage()));
+            throw e;
+        }
+        return !outdated.isEmpty();
+    }
+
+    private void publish(KeyRing next) {
+        UnwrappedRing.Builder unwrapped = UnwrappedRing.newBuilder().setRing(next);
+        next.getKeysList().forEach(key -> unwrapped.addSecrets(search.key(key).secret()));
+        forReplicas(
+                replica -> replica.getState() == ReplicaState.REPLICA_STATE_LOCKED
+                        || !replica.getKeys().getRing().equals(next),
+                address -> {
+                    client.admin().setKeys(address, group.id(), unwrapped.build());
+                    hasChanged = true;
+                });
+    }
+
+    /** A node that fails does not keep the others from being called. */
+    private void forReplicas(Predicate<ReplicaInfo> which, Consumer<String> call) {
+        group.replicas().forEach((id, replica) -> {
+            try {
+                if (which.test(replica)) {
+                    call.accept(address(id));
+                }
+            } catch (MoorageException e) {
+                LOG.warn("Group {}: a call about its keys failed and will be repeated: {}", group.id(), e.getMessage());
+            }
+        });
+    }
+
+    private String address(String nodeId) {
+        return snapshot.node(nodeId).orElseThrow().address();
+    }
+}

@@ -1,0 +1,225 @@
+package io.moorage.operator.keys;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageClient;
+import io.moorage.client.MoorageException;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupKeys;
+import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.crds.StorageCluster;
+import io.moorage.crds.Volume;
+import io.moorage.operator.common.EventRecorder;
+import io.moorage.operator.common.GroupIds;
+import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.ExtentOwner;
+import io.moorage.protocol.v1.NotedVolume;
+import io.moorage.protocol.v1.ReleaseExtents;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** Runs {@link KeyRound}s in the background, at most one at a time for each group, and erases groups whose key is gone. Thread-safe. */
+public final class KeyTasks {
+    /** Running replicas keep their keys for this long, so that a Secret can be deleted and created again with another key. */
+    static final Duration GRACE = Duration.ofSeconds(30);
+
+    /** Least time between two checks of the wrapping key of a group in which nothing changes. */
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
+
+    private static final Duration NODE_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_ROUNDS = 8;
+
+    /**
+     * What the cluster's reconciler provides.
+     *
+     * @param volumes the cluster's Volumes at the time of the call, by the cache
+     * @param isDeleted whether the Kubernetes API confirms that a user has deleted the Volume of a name
+     * @param isObsolete whether the cluster's status says that a group has no volumes, and no Volume refers to it
+     * @param start starts a task unless one of the same subject is running
+     */
+    public record Surroundings(
+            Supplier<List<Volume>> volumes,
+            Predicate<String> isDeleted,
+            Predicate<GroupId> isObsolete,
+            BiConsumer<String, Runnable> start) {}
+
+    private static final class GroupState {
+        private final KeySources sources;
+        private volatile Instant checked = Instant.MIN;
+        private volatile List<Long> generations = List.of();
+
+        /** Null while the wrapping key is not known to be gone. */
+        private volatile Instant goneSince;
+
+        GroupState(KeySources sources) {
+            this.sources = sources;
+        }
+    }
+
+    private final KubernetesClient kubernetes;
+    private final EventRecorder events;
+    private final InstantSource clock;
+    private final Cache<String, GroupState> states =
+            Caffeine.newBuilder().expireAfterAccess(Duration.ofHours(1)).build();
+
+    public KeyTasks(KubernetesClient kubernetes, EventRecorder events, InstantSource clock) {
+        this.kubernetes = kubernetes;
+        this.events = events;
+        this.clock = clock;
+    }
+
+    /** Starts what is due. Returns whether keys are changing, so that the next call should follow soon. */
+    public boolean run(StorageCluster cluster, MoorageClient client, ClusterSnapshot snapshot, Surroundings around) {
+        boolean isBusy = false;
+        List<Volume> all = around.volumes.get();
+        boolean isAnyEncrypted =
+                all.stream().anyMatch(volume -> volume.getSpec().encryption() != null);
+        for (GroupSnapshot group : snapshot.groups()) {
+            GroupKeys keys = group.keys();
+            List<Volume> volumes =
+                    keys.exist() || isAnyEncrypted ? volumesOf(cluster, snapshot, group, all) : List.of();
+            boolean isWanted =
+                    volumes.stream().anyMatch(volume -> volume.getSpec().encryption() != null);
+            String subject = "keys of group " + group.id() + " of "
+                    + cluster.getMetadata().getUid();
+            if (around.isObsolete.test(group.id()) && snapshot.isComplete() && isErasable(group)) {
+                around.start.accept(subject, () -> erase(cluster, client, snapshot, group));
+            } else if (keys.exist()
+                    || isWanted
+                            && !GroupIds.recovered(cluster, snapshot.successors())
+                                    .isOfPool(cluster, group.id())) {
+                GroupState state = states.get(
+                        subject,
+                        id -> new GroupState(
+                                new KeySources(kubernetes, cluster.getMetadata().getNamespace())));
+                List<Long> generations = volumes.stream()
+                        .map(volume -> volume.getMetadata().getGeneration())
+                        .toList();
+                boolean isChanging = !generations.equals(state.generations) || isChanging(group, isWanted);
+                isBusy |= isChanging && snapshot.isComplete();
+                if (isChanging || state.checked.plus(CHECK_INTERVAL).isBefore(clock.instant())) {
+                    around.start.accept(subject, () -> {
+                        state.generations = generations;
+                        state.checked = clock.instant();
+                        int rounds = 1;
+                        while (round(cluster, client, group.id(), state, around) && rounds < MAX_ROUNDS) {
+                            rounds++;
+                        }
+                    });
+                }
+            }
+        }
+        return isBusy;
+    }
+
+    private static boolean isChanging(GroupSnapshot group, boolean isWanted) {
+        GroupKeys keys = group.keys();
+        int complete = keys.ring().getCompleteGeneration();
+        return keys.notes().getProblem().isEmpty()
+                && (group.leader().isEmpty()
+                        || complete != keys.activeGeneration()
+                        || keys.ring().getKeysCount() > 1
+                        || isWanted && complete == 0);
+    }
+
+    /** The Volumes that are in a group, will be created there, or will adopt data there; oldest first. */
+    private static List<Volume> volumesOf(
+            StorageCluster cluster, ClusterSnapshot snapshot, GroupSnapshot group, List<Volume> all) {
+        GroupIds ids = GroupIds.recovered(cluster, snapshot.successors());
+        return all.stream()
+                .filter(volume -> volume.getStatus() != null
+                                && volume.getStatus().group() != null
+                        ? ids.current(GroupId.parse(volume.getStatus().group())).equals(group.id())
+                        : group.keys().keeps(volume.getMetadata().getName()))
+                .sorted(Comparator.comparing(
+                                (Volume volume) -> volume.getMetadata().getCreationTimestamp())
+                        .thenComparing(volume -> volume.getMetadata().getName()))
+                .toList();
+    }
+
+    /** Asks the nodes again, because the caller's snapshot may be older than the last change of the ring. */
+    private boolean round(
+            StorageCluster cluster, MoorageClient client, GroupId id, GroupState state, Surroundings around) {
+        ClusterSnapshot snapshot = new ClusterSnapshot(client.admin().describe(NODE_TIMEOUT));
+        GroupSnapshot group = snapshot.group(id).orElse(null);
+        if (group == null
+                || !group.keys().exist() && group.description().getStoreFormat() < StoreLimits.ENCRYPTION_FORMAT) {
+            return false;
+        }
+        List<Volume> volumes = volumesOf(cluster, snapshot, group, around.volumes.get());
+        KeyRound round = new KeyRound(client, snapshot, group, volumes, state.sources, events);
+        Instant now = clock.instant();
+        Collection<NotedVolume> noted = group.keys().isLocked()
+                ? NotedVolumes.ofLocked(group.keys().notes(), volumes, cluster, around.isDeleted, now)
+                : listVolumes(client, group, volumes);
+        boolean hasChanged = round.run();
+        state.goneSince = round.isKeyGone() ? Objects.requireNonNullElse(state.goneSince, now) : null;
+        round.writeNotes(noted, state.goneSince != null && !now.isBefore(state.goneSince.plus(GRACE)));
+        return hasChanged;
+    }
+
+    private static Collection<NotedVolume> listVolumes(
+            MoorageClient client, GroupSnapshot group, List<Volume> volumes) {
+        List<NotedVolume> known = group.keys().notes().getVolumesList();
+        CallOptions strong = CallOptions.DEFAULT
+                .withConsistency(Consistency.CONSISTENCY_STRONG)
+                .withDeadline(NODE_TIMEOUT);
+        try {
+            return group.leader().isEmpty()
+                    ? known
+                    : NotedVolumes.ofRunning(client.volumes(group.id(), strong), volumes);
+        } catch (MoorageException e) {
+            // The leader may lack a majority until this round has unlocked one.
+            return known;
+        }
+    }
+
+    private static boolean isErasable(GroupSnapshot group) {
+        return group.replicas().values().stream()
+                .map(replica -> replica.getKeys().getNotes())
+                .allMatch(notes -> notes.getRevoked()
+                        && notes.getVolumesCount() > 0
+                        && notes.getVolumesList().stream().allMatch(NotedVolume::getAbandoned));
+    }
+
+    /** Frees the extents in data groups first, because nothing else remembers the group when its replicas are gone. */
+    private void erase(StorageCluster cluster, MoorageClient client, ClusterSnapshot snapshot, GroupSnapshot home) {
+        GroupIds ids = GroupIds.recovered(cluster, snapshot.successors());
+        for (GroupSnapshot data : snapshot.groups()) {
+            for (ExtentOwner owner : data.keys().exist()
+                    ? List.<ExtentOwner>of()
+                    : client.extents().owners(data.id())) {
+                if (ids.current(GroupId.of(owner.getHomeGroupId())).equals(home.id())) {
+                    ReleaseExtents.Builder all = ReleaseExtents.newBuilder()
+                            .setOwnerId(owner.getId())
+                            .setAll(true);
+                    client.submit(
+                            data.id(),
+                            Command.newBuilder().setReleaseExtents(all).build(),
+                            CallOptions.DEFAULT);
+                }
+            }
+        }
+        home.replicas()
+                .keySet()
+                .forEach(id -> client.admin()
+                        .eraseReplica(snapshot.node(id).orElseThrow().address(), home.id()));
+        events.normal(
+                cluster,
+                "DataDeleted",
+                "deleted group " + home.id() + ", because its key is gone and its volumes are deleted");
+    }
+}

@@ -1,0 +1,166 @@
+package io.moorage.operator.keys;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.protobuf.ByteString;
+import io.moorage.crds.VaultTransit;
+import io.moorage.operator.keys.WrappingKey.Cause;
+import io.moorage.operator.keys.WrappingKey.UnusableKeyException;
+import io.moorage.operator.keys.WrappingKey.Unwrapped;
+import io.moorage.protocol.DataKey;
+import io.moorage.protocol.tls.CaCertificates;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.security.GeneralSecurityException;
+import java.util.Base64;
+import java.util.Map;
+import java.util.regex.Pattern;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
+
+/** A key of <a href="https://developer.hashicorp.com/vault/api-docs/secret/transit">Vault's transit engine</a>. For one thread at a time. */
+final class VaultKey implements WrappingKey {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int TIMEOUT_MS = 5000;
+    private static final int MAX_RESPONSE_BYTES = 16 << 10;
+    private static final Pattern OTHER_KEY =
+            Pattern.compile("message authentication failed|too old|too new|invalid key version");
+
+    private final VaultTransit spec;
+    private final KeySources sources;
+
+    /** From the Kubernetes auth method; null before the first sign-in. */
+    private String token;
+
+    private String trustedPem = "";
+
+    /** Kept, because connections are reused only with the same factory. */
+    private SSLSocketFactory sockets = HttpsURLConnection.getDefaultSSLSocketFactory();
+
+    private record Reply(int status, JsonNode body) {}
+
+    VaultKey(VaultTransit spec, KeySources sources) {
+        this.spec = spec;
+        this.sources = sources;
+    }
+
+    @Override
+    public ByteString wrap(DataKey key) throws UnusableKeyException {
+        String plain = Base64.getEncoder().encodeToString(key.secret().toByteArray());
+        return ByteString.copyFromUtf8(transit("encrypt", Map.of("plaintext", plain))
+                .path("ciphertext")
+                .asText());
+    }
+
+    @Override
+    public Unwrapped unwrap(ByteString wrapped) throws UnusableKeyException {
+        String text = wrapped.toStringUtf8();
+        if (!text.startsWith("vault:")) {
+            throw failure(Cause.OTHER_KEY, "it is not the key of this volume; bring back the former one");
+        }
+        String plain =
+                transit("decrypt", Map.of("ciphertext", text)).path("plaintext").asText();
+        // Unlike encrypt, rewrap never creates a key that was deleted.
+        int latest = transit("rewrap", Map.of("ciphertext", text))
+                .path("key_version")
+                .asInt();
+        try {
+            return new Unwrapped(
+                    new DataKey(ByteString.copyFrom(Base64.getDecoder().decode(plain))),
+                    latest == 0 || text.startsWith("vault:v" + latest + ":"));
+        } catch (IllegalArgumentException e) {
+            throw failure(Cause.UNKNOWN, "the answer has no data key; check the address");
+        }
+    }
+
+    private JsonNode transit(String operation, Map<String, String> body) throws UnusableKeyException {
+        String path = spec.mount() + "/" + operation + "/" + spec.key();
+        Reply reply = post(path, body, token());
+        if (reply.status == HttpURLConnection.HTTP_FORBIDDEN && token != null) {
+            token = null;
+            reply = post(path, body, token());
+        }
+        return check(operation, reply).path("data");
+    }
+
+    private String token() throws UnusableKeyException {
+        VaultTransit.KubernetesAuth auth = spec.kubernetesAuth();
+        if (auth == null) {
+            // Not "token", or a Volume could have the token of a ServiceAccount sent to any address.
+            return sources.credential(spec.tokenSecretRef(), "vaultToken");
+        }
+        if (token == null) {
+            // With this audience, a server that poses as Vault can use the token neither at Kubernetes nor at the real
+            // Vault.
+            String jwt = sources.serviceAccountToken(auth.serviceAccountRef(), "moorage:" + spec.address());
+            token = check("login", post("auth/" + auth.mount() + "/login", Map.of("role", auth.role(), "jwt", jwt), ""))
+                    .at("/auth/client_token")
+                    .asText();
+        }
+        return token;
+    }
+
+    private JsonNode check(String operation, Reply reply) throws UnusableKeyException {
+        if (reply.status == HttpURLConnection.HTTP_OK) {
+            return reply.body;
+        }
+        String error =
+                reply.body.at("/errors/0").asText().replaceAll("\\s+", " ").strip();
+        if (reply.status == HttpURLConnection.HTTP_BAD_REQUEST && error.contains("encryption key not found")) {
+            throw failure(Cause.GONE, "it does not exist; restore it");
+        }
+        if (reply.status == HttpURLConnection.HTTP_BAD_REQUEST
+                && OTHER_KEY.matcher(error).find()) {
+            throw failure(Cause.OTHER_KEY, error + "; restore the version that wrapped the data key");
+        }
+        throw failure(
+                Cause.UNKNOWN,
+                operation + " has failed with status " + reply.status + " (" + error
+                        + "); check Vault, the key and the operator's policy");
+    }
+
+    private Reply post(String path, Map<String, String> body, String vaultToken) throws UnusableKeyException {
+        if (!vaultToken.matches("[!-~]*")) {
+            throw failure(Cause.UNKNOWN, "the token has characters that no token has; correct it");
+        }
+        try {
+            HttpsURLConnection connection = (HttpsURLConnection)
+                    URI.create(spec.address() + "/v1/" + path).toURL().openConnection();
+            connection.setSSLSocketFactory(sockets());
+            connection.setInstanceFollowRedirects(false);
+            connection.setConnectTimeout(TIMEOUT_MS);
+            connection.setReadTimeout(TIMEOUT_MS);
+            connection.setRequestProperty("Content-Type", "application/json");
+            connection.setRequestProperty("X-Vault-Token", vaultToken);
+            connection.setDoOutput(true);
+            JSON.writeValue(connection.getOutputStream(), body);
+            int status = connection.getResponseCode();
+            try (InputStream in = status < HttpURLConnection.HTTP_BAD_REQUEST
+                    ? connection.getInputStream()
+                    : connection.getErrorStream()) {
+                return new Reply(status, JSON.readTree(in == null ? new byte[0] : in.readNBytes(MAX_RESPONSE_BYTES)));
+            }
+        } catch (JsonProcessingException e) {
+            throw failure(Cause.UNKNOWN, "the answer is not JSON; check the address");
+        } catch (IOException | GeneralSecurityException e) {
+            throw failure(
+                    Cause.UNKNOWN, "cannot connect (" + e.getMessage() + "); check Vault, the address and caSecretRef");
+        }
+    }
+
+    private SSLSocketFactory sockets() throws UnusableKeyException, GeneralSecurityException {
+        String pem = spec.caSecretRef() == null ? "" : sources.credential(spec.caSecretRef(), "ca.crt");
+        if (!pem.equals(trustedPem)) {
+            sockets = CaCertificates.context(pem).getSocketFactory();
+            trustedPem = pem;
+        }
+        return sockets;
+    }
+
+    private UnusableKeyException failure(Cause cause, String why) {
+        return new UnusableKeyException(cause, "key " + spec.key() + " of Vault " + spec.address() + ": " + why);
+    }
+}
