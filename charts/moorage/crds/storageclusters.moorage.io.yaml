@@ -5628,6 +5628,12 @@ spec:
                     maxItems: 16
                     type: array
                 type: object
+              vaultAddresses:
+                description: URLs that Volumes may name in spec.encryption.vault.address. These servers get tokens and data keys. At most 16 items.
+                items:
+                  type: string
+                maxItems: 16
+                type: array
             type: object
             x-kubernetes-validations:
             - fieldPath: .groups
@@ -11608,6 +11614,12 @@ spec:
                     maxItems: 16
                     type: array
                 type: object
+              vaultAddresses:
+                description: URLs that Volumes may name in spec.encryption.vault.address. These servers get tokens and data keys. At most 16 items.
+                items:
+                  type: string
+                maxItems: 16
+                type: array
             type: object
             x-kubernetes-validations:
             - fieldPath: .groups

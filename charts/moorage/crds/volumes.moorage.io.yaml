@@ -274,7 +274,7 @@ spec:
                     description: Key of HashiCorp Vault's transit engine that wraps the volume's data key. Without this key the data is lost. Must have exactly one of tokenSecretRef and kubernetesAuth.
                     properties:
                       address:
-                        description: "URL of Vault, such as https://vault.example.org:8200."
+                        description: "URL of Vault, such as https://vault.example.org:8200. It must be in spec.vaultAddresses of the StorageCluster."
                         maxLength: 512
                         minLength: 1
                         pattern: "^https://[-A-Za-z0-9.]+(:[0-9]+)?$"
@@ -1289,7 +1289,7 @@ spec:
                     description: Key of HashiCorp Vault's transit engine that wraps the volume's data key. Without this key the data is lost. Must have exactly one of tokenSecretRef and kubernetesAuth.
                     properties:
                       address:
-                        description: "URL of Vault, such as https://vault.example.org:8200."
+                        description: "URL of Vault, such as https://vault.example.org:8200. It must be in spec.vaultAddresses of the StorageCluster."
                         maxLength: 512
                         minLength: 1
                         pattern: "^https://[-A-Za-z0-9.]+(:[0-9]+)?$"

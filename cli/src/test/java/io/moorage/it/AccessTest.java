@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import ch.qos.logback.core.read.ListAppender;
 import io.moorage.api.http.RestFrontEnd.Route;
 import io.moorage.api.security.RoutePermission;
@@ -22,6 +23,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -180,6 +182,35 @@ class AccessTest {
         assertThat(lines.list.get(1).getFormattedMessage())
                 .contains("\"user\":\"bob\"", "\"allowed\":false", "\"rule\":\"no grant gives ReadOnly", "127.0.0.1")
                 .doesNotContain(S3Fixture.bob().secret());
+    }
+
+    @Test
+    void auditLogOmitsTheKeysOfEncryptedVolumes() throws Exception {
+        S3Fixture.volume("concealed");
+        HttpRequest.Builder encrypt = S3Fixture.apiRequest("/storage/volumes/concealed")
+                .header("Content-Type", "application/json")
+                .method("PATCH", HttpRequest.BodyPublishers.ofString("{\"encryption\":{\"keySecret\":\"k\"}}"));
+        assertThat(send(encrypt).body()).contains("keyGeneration");
+        List<String> lines = new CopyOnWriteArrayList<>();
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                lines.add(event.getFormattedMessage());
+            }
+        };
+        appender.start();
+        Logger log = (Logger) LoggerFactory.getLogger("audit");
+        log.addAppender(appender);
+        try {
+            for (String volume : List.of("/kv/concealed", "/storage/volumes/concealed/files", "/s3/concealed")) {
+                HttpRequest.Builder get = HttpRequest.newBuilder(S3Fixture.api().resolve(volume + "/merger"));
+                send(volume.startsWith("/s3") ? get : get.header("Authorization", TestUsers.basic(S3Fixture.bob())));
+                await().until(() -> lines.stream().anyMatch(line -> line.contains(volume + "/...")));
+            }
+        } finally {
+            log.detachAppender(appender);
+        }
+        assertThat(lines).noneMatch(line -> line.contains("merger"));
     }
 
     @Test

@@ -137,6 +137,11 @@ public record StorageClusterSpec(
                 message = "each site needs its own name")
         List<SiteTypes.Site> sites,
 
+        @JsonPropertyDescription(
+                "URLs that Volumes may name in spec.encryption.vault.address. These servers get tokens and data keys.")
+        @Size(max = 16)
+        List<String> vaultAddresses,
+
         @JsonPropertyDescription("If true, the operator changes nothing in the cluster and only updates its status.")
         @Default("false")
         Boolean paused) {
@@ -158,6 +163,7 @@ public record StorageClusterSpec(
         config = config == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(config));
         maintenance = maintenance == null ? List.of() : List.copyOf(maintenance);
         sites = sites == null ? List.of() : List.copyOf(sites);
+        vaultAddresses = vaultAddresses == null ? List.of() : List.copyOf(vaultAddresses);
     }
 
     /** The groups of one replication factor. */

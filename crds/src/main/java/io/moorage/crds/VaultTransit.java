@@ -15,7 +15,8 @@ import io.moorage.crds.CommonTypes.Reference;
         value = "has(self.tokenSecretRef) != has(self.kubernetesAuth)",
         message = "must have exactly one of tokenSecretRef and kubernetesAuth")
 public record VaultTransit(
-        @JsonPropertyDescription("URL of Vault, such as https://vault.example.org:8200.")
+        @JsonPropertyDescription(
+                "URL of Vault, such as https://vault.example.org:8200. It must be in spec.vaultAddresses of the StorageCluster.")
         @Required
         @Size(min = 1, max = 512)
         @Pattern("^https://[-A-Za-z0-9.]+(:[0-9]+)?$")

@@ -22,7 +22,7 @@ import javax.crypto.spec.SecretKeySpec;
  * <p>Several nodes use one key for years, which is too many messages for random nonces (NIST SP 800-38D, section 8.3). So each instance
  * draws a salt, derives a subkey from it with HMAC-SHA256, and counts its messages. It draws the next salt after about 4 GiB. The nonce
  * consists of the counter, the number of the frame and a mark of the last frame, so frames cannot be reordered or cut off (STREAM, Hoang
- * et al. 2015). There are frames because JDK 17 is 25 times slower for long messages. Thread-safe.
+ * et al. 2015). There are frames because the cipher of JDK 17 is 25 times slower for long messages. Thread-safe.
  */
 public final class DataKey {
     public static final int BYTES = 32;
@@ -37,13 +37,8 @@ public final class DataKey {
     private static final long SUBKEY_LIMIT_BYTES = 4L << 30;
     private static final int MAX_CACHED_SUBKEYS = 1024;
     private static final SecureRandom RANDOM = new SecureRandom();
-    private static final ThreadLocal<Cipher> CIPHERS = ThreadLocal.withInitial(() -> {
-        try {
-            return Cipher.getInstance("AES/GCM/NoPadding");
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM has no AES-GCM", e);
-        }
-    });
+    private static final ThreadLocal<Cipher> CIPHERS =
+            ThreadLocal.withInitial(() -> BulkCrypto.cipher("AES/GCM/NoPadding"));
 
     private final ByteString secret;
     private final long id;

@@ -9,7 +9,6 @@ import io.moorage.protocol.DataKey;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Consistency;
-import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.KeyRing;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaState;
@@ -69,7 +68,7 @@ public final class TestKeyHolder implements AutoCloseable {
         long id = TestControlPlane.createVolume(client, group, name, Consistency.CONSISTENCY_QUORUM)
                 .getId();
         TestControlPlane.changeSettings(
-                client, name, spec -> spec.setForm(FormPolicy.newBuilder().setKeyGeneration(1)));
+                client, name, spec -> spec.setForm(spec.getForm().toBuilder().setKeyGeneration(1)));
         return new VolumeRef(name, group, id, Consistency.CONSISTENCY_QUORUM);
     }
 

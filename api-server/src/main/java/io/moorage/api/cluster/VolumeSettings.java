@@ -18,8 +18,10 @@ public interface VolumeSettings {
      * A volume as its resource describes it.
      *
      * @param resourceVersion changes with the spec
+     * @param isEncrypted whether new data is encrypted at rest. The spec only asks for that, and that of a clone does not
      */
-    record DescribedVolume(String name, Instant created, String resourceVersion, VolumeSpec spec) {}
+    record DescribedVolume(
+            String name, Instant created, String resourceVersion, VolumeSpec spec, boolean isEncrypted) {}
 
     /** Whether a change is complete when other requests see it, or only when the storage nodes have it. */
     enum Effect {

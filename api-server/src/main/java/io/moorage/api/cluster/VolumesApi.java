@@ -6,6 +6,7 @@ import io.moorage.api.http.Problem;
 import io.moorage.api.security.AuthorizedVolumes;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.control.ControlPlane;
 import io.moorage.client.control.ControlPlane.CloneOrigin;
 import io.moorage.client.control.ControlPlane.Reduction;
@@ -128,7 +129,7 @@ public final class VolumesApi {
                         owner,
                         Optional.ofNullable(body.cloneFrom()).map(from -> cloneOrigin(exchange, from)),
                         reduction(body.compression(), body.deduplication()),
-                        Optional.ofNullable(body.encryption())),
+                        keyChoice(exchange, body.encryption())),
                 waitTime(exchange));
         exchange.context().header("Location", "/storage/volumes/" + body.name());
         if (change.complete()) {
@@ -136,6 +137,14 @@ public final class VolumesApi {
         } else {
             accepted(exchange, body.name(), change.volume());
         }
+    }
+
+    /** A grant is not enough to name a Secret: it may be the key of another user. */
+    private static Optional<ControlPlane.KeyChoice> keyChoice(HttpExchange exchange, ControlPlane.KeyChoice choice) {
+        if (choice != null && choice.keySecret() != null) {
+            exchange.authorizer().check(ClusterRole.ADMIN);
+        }
+        return Optional.ofNullable(choice);
     }
 
     private CloneOrigin cloneOrigin(HttpExchange exchange, CloneBody from) {
@@ -182,7 +191,7 @@ public final class VolumesApi {
                         Optional.ofNullable(body.changes()).map(VolumesApi::retention),
                         Optional.ofNullable(body.historyWindowSeconds()).map(VolumesApi::historyWindow),
                         reduction(body.compression(), body.deduplication()),
-                        Optional.ofNullable(body.encryption())),
+                        keyChoice(exchange, body.encryption())),
                 waitTime(exchange));
         if (change.complete()) {
             exchange.json(200, json(change.volume()));

@@ -224,7 +224,7 @@ public final class RequestPipeline {
                     "{} {} {} {} {} ms",
                     exchange.client().address(),
                     frontEnd.accessLogName(exchange),
-                    audit.loggedPath(context),
+                    audit.loggedPath(exchange),
                     context.statusCode(),
                     nanos / 1_000_000);
         }

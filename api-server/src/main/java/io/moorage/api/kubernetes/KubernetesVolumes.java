@@ -414,7 +414,7 @@ final class KubernetesVolumes implements VolumeSettings {
 
     /** Deletes what the storage nodes have of a volume that was deleted before. */
     private void deleteRemains(String name, boolean force) {
-        if (live.abandonIfRevoked(name, group -> true, force)) {
+        if (live.abandonIfLocked(name, group -> true, force)) {
             return;
         }
         List<VolumeRef> remains = live.stored(name);
@@ -426,7 +426,7 @@ final class KubernetesVolumes implements VolumeSettings {
 
     /** Deletes a volume on the storage nodes. Keeps an empty one that snapshots need; the operator deletes it after them. */
     private void deleteData(VolumeRef volume, boolean force) {
-        if (live.abandonIfRevoked(volume.name(), volume.group()::equals, force)) {
+        if (live.abandonIfLocked(volume.name(), volume.group()::equals, force)) {
             return;
         }
         if (!force) {
@@ -509,18 +509,14 @@ final class KubernetesVolumes implements VolumeSettings {
     private ManagedVolume show(Volume volume) {
         ManagedVolume shown = VolumeResources.show(volume, live);
         return shown.withEncryption(VolumeResources.encryption(volume)
-                .map(state -> volume.getSpec().encryption() != null
-                        ? state
-                        : new ManagedVolume.EncryptionState(
-                                storedEncryption(shown)
-                                        .map(ManagedVolume.EncryptionState::keySecret)
-                                        .orElse(null),
-                                state.keyGeneration(),
-                                state.ready(),
-                                state.message())));
+                .map(state -> new ManagedVolume.EncryptionState(
+                        storedEncryption(shown).orElse(state).keySecret(),
+                        state.keyGeneration(),
+                        state.ready(),
+                        state.message())));
     }
 
-    /** The keys as the storage nodes report them, for clones and deleted volumes, which have no spec.encryption. */
+    /** The keys as the storage nodes report them. A spec may name a Secret that is not in use yet, and clones have none. */
     private Optional<ManagedVolume.EncryptionState> storedEncryption(ManagedVolume volume) {
         return Optional.ofNullable(volume.group())
                 .flatMap(live.snapshot()::group)

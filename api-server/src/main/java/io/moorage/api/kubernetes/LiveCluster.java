@@ -114,13 +114,13 @@ final class LiveCluster {
     }
 
     /**
-     * Marks a volume whose key is gone as deleted. The operator erases its group when all volumes of it are.
+     * Marks a volume that cannot be unlocked as deleted. The operator erases its group when all volumes of it are.
      *
      * @param isHome selects the groups to look in
      * @return false if there is no such volume
      * @throws MoorageException NOT_EMPTY without force
      */
-    boolean abandonIfRevoked(String name, Predicate<GroupId> isHome, boolean force) {
+    boolean abandonIfLocked(String name, Predicate<GroupId> isHome, boolean force) {
         ClusterSnapshot cluster = snapshot();
         boolean isFound = false;
         for (GroupSnapshot group : cluster.groups()) {
@@ -128,11 +128,16 @@ final class LiveCluster {
             Optional<NotedVolume.Builder> noted = notes.getVolumesBuilderList().stream()
                     .filter(volume -> volume.getName().equals(name))
                     .findFirst();
-            if (noted.isPresent() && isHome.test(group.id()) && group.keys().isRevoked()) {
+            if (noted.isPresent() && isHome.test(group.id()) && group.keys().isKeyUnavailable()) {
                 if (!force) {
                     throw new MoorageException(
                             ErrorCode.ERROR_CODE_NOT_EMPTY,
                             "volume '" + name + "' is locked and may hold entries; bring back its key, or use force");
+                }
+                if (!notes.getRevoked() && noted.get().getHeldUntilMs() > System.currentTimeMillis()) {
+                    throw new MoorageException(
+                            ErrorCode.ERROR_CODE_LOCKED,
+                            "Object Lock protects volume '" + name + "', and its key may still exist; bring it back");
                 }
                 noted.get().setAbandoned(true);
                 group.replicas()

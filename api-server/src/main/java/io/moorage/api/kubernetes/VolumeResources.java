@@ -327,7 +327,8 @@ final class VolumeResources {
                 volume.getMetadata().getName(),
                 Instant.ofEpochMilli(createdAt(volume)),
                 volume.getMetadata().getResourceVersion(),
-                volume.getSpec());
+                volume.getSpec(),
+                volume.getStatus() != null && volume.getStatus().keyGeneration() != null);
     }
 
     static boolean sameObject(Volume one, Volume other) {

@@ -111,7 +111,7 @@ public final class AuditLog {
         line.put("credential", authorizer.principal().credential());
         line.put("address", exchange.client().address());
         line.put("action", context.req().getMethod() + " " + exchange.operation());
-        line.put("path", shortened(loggedPath(context)));
+        line.put("path", shortened(loggedPath(exchange)));
         String scope = authorizer.lastScope();
         int colon = scope.indexOf(':');
         String logged =
@@ -127,8 +127,21 @@ public final class AuditLog {
         }
     }
 
-    /** Returns the path of a request up to the name of an encrypted volume. Needs no route, because refused requests may have none. */
-    public String loggedPath(Context context) {
+    /** Returns the path of a request without the keys of an encrypted volume. */
+    public String loggedPath(HttpExchange exchange) {
+        Context context = exchange.context();
+        String route = exchange.operation();
+        if (!route.startsWith("/")) {
+            return withoutKey(context);
+        }
+        String volume = context.pathParamMap().get("volume");
+        return volume != null && isEncrypted.test(volume)
+                ? route.replace("{volume}", volume).replace("*", "...")
+                : context.req().getRequestURI();
+    }
+
+    /** For S3, and for requests without a route. */
+    private String withoutKey(Context context) {
         String host = context.req().getServerName();
         for (int dot = host.indexOf('.'); dot > 0; dot = host.indexOf('.', dot + 1)) {
             if (isEncrypted.test(host.substring(0, dot))) {

@@ -158,6 +158,12 @@ final class KeyCommands {
         }
 
         private void checkIsOnlyUser(JsonNode volume, String secret) throws IOException {
+            if (!session.client().get("/storage/nodes").findValuesAsText("error").stream()
+                    .allMatch(String::isEmpty)) {
+                throw Failure.of(
+                        ExitCode.UNAVAILABLE,
+                        "a storage node does not answer, and may have other data that needs this key; start it first");
+            }
             for (String query : List.of("", "?deleted=true")) {
                 for (JsonNode other :
                         session.client().get(VolumeCommands.VOLUMES + query).path("items")) {

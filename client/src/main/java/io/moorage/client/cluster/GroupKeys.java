@@ -83,9 +83,9 @@ public final class GroupKeys {
                 && reported.stream().allMatch(keys -> keys.getUsedIdsCount() == 0);
     }
 
-    /** Whether the group is locked because its wrapping key is gone. */
-    public boolean isRevoked() {
-        return isLocked() && notes().getRevoked();
+    /** Whether the group is locked, and the operator has failed to unlock it. */
+    public boolean isKeyUnavailable() {
+        return isLocked() && !notes().getProblem().isEmpty();
     }
 
     /** Explains why the group {@link #isLocked}. */

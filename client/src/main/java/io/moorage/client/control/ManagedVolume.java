@@ -8,6 +8,7 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
+import io.moorage.protocol.v1.Role;
 import io.moorage.protocol.v1.Volume;
 import java.util.List;
 import java.util.Locale;
@@ -122,7 +123,12 @@ public record ManagedVolume(
                 : new ReplicaStatus(
                         Members.nameOf(id),
                         id,
-                        replica.getRole().name().substring("ROLE_".length()).toLowerCase(Locale.ROOT),
+                        replica.getRole() == Role.ROLE_UNSPECIFIED
+                                ? "unknown"
+                                : replica.getRole()
+                                        .name()
+                                        .substring("ROLE_".length())
+                                        .toLowerCase(Locale.ROOT),
                         group.leader().isPresent() ? group.lag(replica) : -1,
                         replica.getMissingExtents(),
                         name(replica.getState()));

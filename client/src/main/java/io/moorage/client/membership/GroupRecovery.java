@@ -98,6 +98,10 @@ public record GroupRecovery(
                                             + " within seconds; try again then"
                                     : " leads it: no data has to be given up; replace its members one by one"));
         }
+        if (replicas.values().stream().anyMatch(GroupSnapshot::isSuspended)) {
+            throw unsafe(
+                    id, "a replica that is locked or being rewritten may have the longest log; wait until it runs");
+        }
         if (!group.hasLostMajority()) {
             throw unsafe(
                     id,

@@ -69,8 +69,9 @@ public final class MisplacedExtents {
         Map<GroupId, Long> bytes = bytesByGroup(cluster, home.id(), volume);
         bytes.keySet()
                 .removeIf(id -> cluster.group(id)
-                        .filter(group ->
-                                !group.isChangingMembers() && group.replicationFactor() != replicas || group.isClosed())
+                        .filter(group -> !group.isChangingMembers() && group.replicationFactor() != replicas
+                                || group.isClosed()
+                                || !id.equals(home.id()) && group.keys().exist())
                         .isEmpty());
         return bytes;
     }

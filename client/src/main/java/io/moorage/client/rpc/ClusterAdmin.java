@@ -232,7 +232,7 @@ public final class ClusterAdmin {
         call(nodeAddress, JOIN_TIMEOUT, stub -> stub.rewriteReplica(request));
     }
 
-    /** Deletes a replica whose key is revoked and whose volumes are abandoned. */
+    /** Deletes a locked replica whose volumes are abandoned. */
     public void eraseReplica(String nodeAddress, GroupId group) {
         EraseReplicaRequest request =
                 EraseReplicaRequest.newBuilder().setGroupId(group.toBytes()).build();

@@ -157,7 +157,7 @@ public final class GroupDirectory {
     public void checkUnlockable(GroupId group) {
         if (locked(group).isPresent()) {
             findLeaders();
-            locked(group).filter(keys -> !keys.notes().getProblem().isEmpty()).ifPresent(keys -> {
+            locked(group).filter(GroupKeys::isKeyUnavailable).ifPresent(keys -> {
                 throw new MoorageException(ErrorCode.ERROR_CODE_KEY_UNAVAILABLE, keys.lockReason());
             });
         }

@@ -60,7 +60,7 @@ final class ClusterConditions {
                 // An encrypted group depends on its key. Its Volume reports that.
                 .filter(group -> round.snapshot
                         .group(group)
-                        .filter(found -> found.keys().exist())
+                        .filter(found -> found.keys().exist() && !found.hasLostMajority())
                         .isEmpty())
                 .filter(group -> !wasReady
                         || previous.groups().stream()

@@ -3,6 +3,7 @@ package io.moorage.operator.cluster;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupKeys;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.membership.MembershipPolicy;
 import io.moorage.crds.StorageCluster;
@@ -60,6 +61,9 @@ final class ClusterRound {
     /** Whether something is being changed, so that the next round should follow soon. */
     boolean busy;
 
+    /** Whether keys are being changed. Unlike {@link #busy}, this does not delay autoscaling, which they may need. */
+    boolean keysChange;
+
     ClusterRound(
             StorageCluster cluster,
             TlsStatus tls,
@@ -91,7 +95,7 @@ final class ClusterRound {
         return groups().stream()
                 .allMatch(id -> isLocked(id)
                         || snapshot.group(id)
-                                .filter(GroupSnapshot::canLoseMember)
+                                .filter(group -> group.canLoseMember() && !hasLastKey(group))
                                 .isPresent());
     }
 
@@ -99,14 +103,17 @@ final class ClusterRound {
     boolean hasHealthyMajorities() {
         return groups().stream()
                 .allMatch(id -> snapshot.group(id)
-                        .filter(GroupSnapshot::hasHealthyMajority)
+                        .filter(group -> group.hasHealthyMajority()
+                                || group.keys().isLocked() && !group.members().isEmpty() && !group.hasLostMajority())
                         .isPresent());
     }
 
     /** Those that the cluster should have, those that it has, and those that it had. */
     private Set<GroupId> groups() {
         Set<GroupId> groups = new LinkedHashSet<>();
-        plan.desired().forEach(group -> groups.add(group.id()));
+        // The group of a single volume counts only when it exists. It may never: the volume may ask for too many
+        // replicas.
+        plan.desired().stream().filter(group -> !group.dedicated()).forEach(group -> groups.add(group.id()));
         snapshot.groups().stream()
                 .filter(group -> group.replicas().values().stream().anyMatch(replica -> replica.getMembersCount() > 0))
                 .forEach(group -> groups.add(group.id()));
@@ -125,17 +132,26 @@ final class ClusterRound {
             Optional<GroupSnapshot> group = snapshot.group(id);
             Optional<String> problem = group.isEmpty()
                     ? Optional.of("it has no leader")
-                    : group.get().problem(desiredReplicas(id));
+                    : group.get()
+                            .problem(desiredReplicas(id))
+                            .or(() -> group.filter(ClusterRound::hasLastKey)
+                                    .map(only -> "its only replica could not be unlocked after a restart: "
+                                            + only.keys().notes().getProblem()));
             problem.filter(why -> !isLocked(id)).ifPresent(why -> groupProblems.add("group " + id + ": " + why));
         }
         return groupProblems;
+    }
+
+    /** Whether the memory of one node may have the only usable copy of a group's data key. */
+    private static boolean hasLastKey(GroupSnapshot group) {
+        return group.members().size() == 1 && group.keys().notes().getOnlyInMemory();
     }
 
     /** Whether a group cannot be unlocked. It serves nobody, so restarting its nodes does no harm. */
     private boolean isLocked(GroupId id) {
         return snapshot.group(id)
                 .map(GroupSnapshot::keys)
-                .filter(keys -> keys.isLocked() && !keys.notes().getProblem().isEmpty())
+                .filter(GroupKeys::isKeyUnavailable)
                 .isPresent();
     }
 

@@ -221,7 +221,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
             status = autoscale(round, status, context.getClient());
         }
         metrics.update(cluster, status, now);
-        Duration next = round.busy || replicas == 0 ? BUSY_INTERVAL : IDLE_INTERVAL;
+        Duration next = round.busy || round.keysChange || replicas == 0 ? BUSY_INTERVAL : IDLE_INTERVAL;
         if (status.equals(cluster.getStatus())) {
             return UpdateControl.<StorageCluster>noUpdate().rescheduleAfter(next);
         }
@@ -272,9 +272,10 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 round.snapshot,
                 () -> endedGroupTasks.propagateEvent(id));
         round.busy |= changes.busy();
-        manageKeys(round, client);
+
         changes.blocked().forEach(blocked -> report(round, "GroupsBlocked", blocked));
         rollOut(round, context.getClient());
+        manageKeys(round, client);
         extentTasks.run(
                 round.cluster, client, round.snapshot, !changes.busy(), () -> endedGroupTasks.propagateEvent(id));
         deleteUnclaimedData(round);
@@ -289,7 +290,12 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     }
 
     private void manageKeys(ClusterRound round, MoorageClient client) {
-        round.busy |= keyTasks.run(
+        boolean isUpdating = round.update
+                        .flatMap(RollingUpdate::status)
+                        .filter(update -> update.nodeStartedTime() != null)
+                        .isPresent()
+                || round.nodePods.stream().anyMatch(Pod::isMarkedForDeletion);
+        round.keysChange = keyTasks.run(
                 round.cluster,
                 client,
                 round.snapshot,
@@ -297,6 +303,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                         () -> informers.get(round.cluster, Volume.class),
                         name -> deletedVolumes.isDeleted(round.cluster, name),
                         round.plan::isObsolete,
+                        isUpdating,
                         (subject, task) -> groupTasks.startSlow(subject, "managing them", task, () -> {})));
     }
 

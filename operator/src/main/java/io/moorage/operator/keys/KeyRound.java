@@ -11,6 +11,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.keys.WrappingKey.Cause;
 import io.moorage.operator.keys.WrappingKey.UnusableKeyException;
 import io.moorage.protocol.DataKey;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.KeyNotes;
 import io.moorage.protocol.v1.KeyRing;
 import io.moorage.protocol.v1.NotedVolume;
@@ -84,8 +85,12 @@ final class KeyRound {
         this.search = new KeySearch(sources, keys, source);
     }
 
-    /** Returns whether something was changed, so that another round should follow. */
-    boolean run() {
+    /**
+     * Returns whether the ring was changed, so that another round should follow.
+     *
+     * @param mayStopReplica false while storage nodes are being restarted
+     */
+    boolean run(boolean mayStopReplica) {
         if (!search.isComplete() && search.isReplaced()) {
             // The wrapping key was overwritten. Running nodes still have the data keys.
             forReplicas(
@@ -101,7 +106,12 @@ final class KeyRound {
         }
         KeyRing next = ring;
         try {
-            next = search.isCurrent() && ownerUid().equals(ring.getOwnerUid()) ? nextStep() : wrapAnew();
+            // A Volume that has only the name of the data may unlock it. It decides nothing before it has adopted it.
+            if (owner.map(KeyTasks::hasGroup).orElse(true)) {
+                next = search.isCurrent() && ownerUid().equals(ring.getOwnerUid())
+                        ? nextStep(mayStopReplica)
+                        : wrapAnew();
+            }
         } catch (UnusableKeyException e) {
             problem = e.getMessage();
         }
@@ -115,6 +125,10 @@ final class KeyRound {
             publish(ring);
         }
         return hasChanged;
+    }
+
+    boolean hasFoundKeys() {
+        return search.isComplete();
     }
 
     /** Whether the wrapping key was deleted. */
@@ -131,6 +145,7 @@ final class KeyRound {
                 .addAllVolumes(noted)
                 .setProblem(problem)
                 .setRevoked(isRevoked)
+                .setOnlyInMemory(!search.isRingUsable() && !hasChanged)
                 .build();
         forReplicas(
                 replica -> replica.hasKeys() && !replica.getKeys().getNotes().equals(notes),
@@ -179,8 +194,8 @@ final class KeyRound {
                 .orElse(isFieldRemoved ? 0 : active);
     }
 
-    private KeyRing nextStep() throws UnusableKeyException {
-        if (!isSettled() || rewriteNext()) {
+    private KeyRing nextStep(boolean mayStopReplica) throws UnusableKeyException {
+        if (!isSettled() || rewriteNext(mayStopReplica)) {
             return ring;
         }
         int active = keys.activeGeneration();
@@ -207,13 +222,20 @@ final class KeyRound {
     private boolean isSettled() {
         return group.problem(group.replicationFactor()).isEmpty()
                 && group.replicas().size() == group.members().size()
-                && group.description().getExtentOwners() == 0
+                && (ring.getKeysCount() > 0 || !storesForOthers())
                 && group.replicas().values().stream()
                         .allMatch(replica -> replica.getKeys().getRing().equals(ring));
     }
 
+    private boolean storesForOthers() {
+        return group.description().getExtentOwners() > 0
+                && client.extents().owners(group.id()).stream()
+                        .anyMatch(other -> !snapshot.current(GroupId.of(other.getHomeGroupId()))
+                                .equals(group.id()));
+    }
+
     /** Rewrites one replica that uses another key, the leader last; without a pause if the group is empty. Returns whether there was one. */
-    private boolean rewriteNext() {
+    private boolean rewriteNext(boolean mayStopReplica) {
         List<String> outdated = group.memberIds().stream()
                 .filter(id ->
                         !group.replicas().get(id).getKeys().getUsedIdsList().equals(List.of(ring.getActiveId())))
@@ -225,13 +247,13 @@ final class KeyRound {
             return true;
         }
         try {
-            for (String id : outdated.subList(0, isEmpty ? outdated.size() : Math.min(1, outdated.size()))) {
+            for (String id : outdated.subList(
+                    0, isEmpty ? outdated.size() : Math.min(mayStopReplica ? 1 : 0, outdated.size()))) {
                 client.admin()
                         .rewriteReplica(
                                 address(id),
                                 group.id(),
                                 isEmpty ? 0 : group.description().getLastLogIndex());
-                hasChanged = true;
             }
         } catch (MoorageException e) {
             volumes.forEach(volume -> events.warning(volume, "RewriteFailed", e.getMessage()));

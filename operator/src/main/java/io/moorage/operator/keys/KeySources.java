@@ -32,12 +32,14 @@ public final class KeySources {
 
     private final KubernetesClient kubernetes;
     private final String namespace;
+    private final List<String> vaultAddresses;
 
     /** By source. They keep their connections and tokens. */
     private final Cache<String, WrappingKey> opened =
             Caffeine.newBuilder().maximumSize(8).build();
 
-    KeySources(KubernetesClient kubernetes, String namespace) {
+    KeySources(KubernetesClient kubernetes, String namespace, List<String> vaultAddresses) {
+        this.vaultAddresses = vaultAddresses;
         this.kubernetes = kubernetes;
         this.namespace = namespace;
     }
@@ -52,6 +54,11 @@ public final class KeySources {
             Encryption spec = Serialization.unmarshal(json, Encryption.class);
             return spec.vault() == null ? new MasterKey(spec.keySecretRef()) : new VaultKey(spec.vault(), this);
         });
+    }
+
+    /** Whether an administrator trusts this server with tokens and data keys. */
+    boolean isTrusted(String vaultAddress) {
+        return vaultAddresses.contains(vaultAddress);
     }
 
     /** Returns an entry of a Secret with credentials. Their absence says nothing about the key. */

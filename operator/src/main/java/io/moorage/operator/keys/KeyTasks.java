@@ -20,6 +20,7 @@ import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ExtentOwner;
 import io.moorage.protocol.v1.NotedVolume;
 import io.moorage.protocol.v1.ReleaseExtents;
+import io.moorage.protocol.v1.ReplicaInfo;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -48,12 +49,14 @@ public final class KeyTasks {
      * @param volumes the cluster's Volumes at the time of the call, by the cache
      * @param isDeleted whether the Kubernetes API confirms that a user has deleted the Volume of a name
      * @param isObsolete whether the cluster's status says that a group has no volumes, and no Volume refers to it
+     * @param isUpdating whether storage nodes are being restarted
      * @param start starts a task unless one of the same subject is running
      */
     public record Surroundings(
             Supplier<List<Volume>> volumes,
             Predicate<String> isDeleted,
             Predicate<GroupId> isObsolete,
+            boolean isUpdating,
             BiConsumer<String, Runnable> start) {}
 
     private static final class GroupState {
@@ -95,16 +98,16 @@ public final class KeyTasks {
                     volumes.stream().anyMatch(volume -> volume.getSpec().encryption() != null);
             String subject = "keys of group " + group.id() + " of "
                     + cluster.getMetadata().getUid();
-            if (around.isObsolete.test(group.id()) && snapshot.isComplete() && isErasable(group)) {
-                around.start.accept(subject, () -> erase(cluster, client, snapshot, group));
-            } else if (keys.exist()
+            if (keys.exist()
                     || isWanted
                             && !GroupIds.recovered(cluster, snapshot.successors())
                                     .isOfPool(cluster, group.id())) {
                 GroupState state = states.get(
-                        subject,
-                        id -> new GroupState(
-                                new KeySources(kubernetes, cluster.getMetadata().getNamespace())));
+                        subject + cluster.getSpec().vaultAddresses(),
+                        id -> new GroupState(new KeySources(
+                                kubernetes,
+                                cluster.getMetadata().getNamespace(),
+                                cluster.getSpec().vaultAddresses())));
                 List<Long> generations = volumes.stream()
                         .map(volume -> volume.getMetadata().getGeneration())
                         .toList();
@@ -140,14 +143,17 @@ public final class KeyTasks {
             StorageCluster cluster, ClusterSnapshot snapshot, GroupSnapshot group, List<Volume> all) {
         GroupIds ids = GroupIds.recovered(cluster, snapshot.successors());
         return all.stream()
-                .filter(volume -> volume.getStatus() != null
-                                && volume.getStatus().group() != null
+                .filter(volume -> hasGroup(volume)
                         ? ids.current(GroupId.parse(volume.getStatus().group())).equals(group.id())
                         : group.keys().keeps(volume.getMetadata().getName()))
                 .sorted(Comparator.comparing(
                                 (Volume volume) -> volume.getMetadata().getCreationTimestamp())
                         .thenComparing(volume -> volume.getMetadata().getName()))
                 .toList();
+    }
+
+    static boolean hasGroup(Volume volume) {
+        return volume.getStatus() != null && volume.getStatus().group() != null;
     }
 
     /** Asks the nodes again, because the caller's snapshot may be older than the last change of the ring. */
@@ -161,11 +167,15 @@ public final class KeyTasks {
         }
         List<Volume> volumes = volumesOf(cluster, snapshot, group, around.volumes.get());
         KeyRound round = new KeyRound(client, snapshot, group, volumes, state.sources, events);
+        if (!round.hasFoundKeys() && around.isObsolete.test(id) && snapshot.isComplete() && isErasable(group)) {
+            erase(cluster, client, snapshot, group);
+            return false;
+        }
         Instant now = clock.instant();
         Collection<NotedVolume> noted = group.keys().isLocked()
                 ? NotedVolumes.ofLocked(group.keys().notes(), volumes, cluster, around.isDeleted, now)
                 : listVolumes(client, group, volumes);
-        boolean hasChanged = round.run();
+        boolean hasChanged = round.run(!around.isUpdating);
         state.goneSince = round.isKeyGone() ? Objects.requireNonNullElse(state.goneSince, now) : null;
         round.writeNotes(noted, state.goneSince != null && !now.isBefore(state.goneSince.plus(GRACE)));
         return hasChanged;
@@ -189,10 +199,10 @@ public final class KeyTasks {
 
     private static boolean isErasable(GroupSnapshot group) {
         return group.replicas().values().stream()
-                .map(replica -> replica.getKeys().getNotes())
-                .allMatch(notes -> notes.getRevoked()
-                        && notes.getVolumesCount() > 0
-                        && notes.getVolumesList().stream().allMatch(NotedVolume::getAbandoned));
+                .map(ReplicaInfo::getKeys)
+                .allMatch(keys -> keys.getUsedIdsCount() == 0
+                        && keys.getNotes().getVolumesCount() > 0
+                        && keys.getNotes().getVolumesList().stream().allMatch(NotedVolume::getAbandoned));
     }
 
     /** Frees the extents in data groups first, because nothing else remembers the group when its replicas are gone. */

@@ -34,18 +34,20 @@ public final class NotedVolumes {
                 .map(resource -> resource.getMetadata().getName())
                 .forEach(name ->
                         noted.put(name, NotedVolume.newBuilder().setName(name).build()));
-        stored.stream()
-                .map(io.moorage.protocol.v1.Volume::getSpec)
-                .forEach(spec -> noted.put(
-                        spec.getName(),
-                        NotedVolume.newBuilder()
-                                .setName(spec.getName())
-                                .setExpires(StoredLabels.hasDeletePolicy(spec))
-                                .setDeletedAtMs(StoredLabels.deletedSince(spec)
-                                        .orElse(Instant.EPOCH)
-                                        .toEpochMilli())
-                                .setHistoryWindowMs(spec.getHistoryWindowMs())
-                                .build()));
+        for (io.moorage.protocol.v1.Volume volume : stored) {
+            io.moorage.protocol.v1.VolumeSpec spec = volume.getSpec();
+            noted.put(
+                    spec.getName(),
+                    NotedVolume.newBuilder()
+                            .setName(spec.getName())
+                            .setExpires(StoredLabels.hasDeletePolicy(spec))
+                            .setDeletedAtMs(StoredLabels.deletedSince(spec)
+                                    .orElse(Instant.EPOCH)
+                                    .toEpochMilli())
+                            .setHistoryWindowMs(spec.getHistoryWindowMs())
+                            .setHeldUntilMs(volume.getLegalHolds() > 0 ? Long.MAX_VALUE : volume.getComplianceUntilMs())
+                            .build());
+        }
         // An empty list would mean that the volumes are unknown.
         return noted.isEmpty()
                 ? List.of(NotedVolume.newBuilder().setAbandoned(true).build())
@@ -73,6 +75,7 @@ public final class NotedVolumes {
                                 ? now.truncatedTo(ChronoUnit.SECONDS).toEpochMilli()
                                 : volume.getDeletedAtMs());
                 noted.setAbandoned(notes.getRevoked()
+                        && volume.getHeldUntilMs() <= now.toEpochMilli()
                         && expiration(noted.build(), cluster)
                                 .filter(end -> !now.isBefore(end))
                                 .isPresent());

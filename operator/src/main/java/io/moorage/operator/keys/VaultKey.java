@@ -77,6 +77,9 @@ final class VaultKey implements WrappingKey {
     }
 
     private JsonNode transit(String operation, Map<String, String> body) throws UnusableKeyException {
+        if (!sources.isTrusted(spec.address())) {
+            throw failure(Cause.UNKNOWN, "add the address to spec.vaultAddresses of the StorageCluster");
+        }
         String path = spec.mount() + "/" + operation + "/" + spec.key();
         Reply reply = post(path, body, token());
         if (reply.status == HttpURLConnection.HTTP_FORBIDDEN && token != null) {

@@ -165,13 +165,6 @@ public final class VolumeCatalog {
                     .findFirst();
         }
 
-        /** Extents of all volumes of the group that are still to be rewritten. */
-        long outdatedExtents() {
-            return volumes.values().stream()
-                    .mapToLong(Volume::getOutdatedExtents)
-                    .sum();
-        }
-
         /** Number of volumes in the group, including those that are about to be created. */
         int load() {
             return volumes.size() + planned.get();

@@ -24,7 +24,7 @@ import java.util.Optional;
 /** What the keys of its group mean for a volume. {@code KeyTasks} changes them. Pure. */
 final class VolumeEncryption {
     static final String KEY_UNAVAILABLE = "KeyUnavailable";
-    private static final String REWRITING = "Rewriting";
+
     private static final Explanation SHARED_GROUP = new Explanation(
             "SharedGroup",
             "spec.encryption is set, but the data of this name is in a Raft group with other volumes; remove the field, and copy the data into an encrypted Volume of another name");
@@ -104,10 +104,10 @@ final class VolumeEncryption {
             conditions.set(Moorage.ENCRYPTION_READY, false, assessment.readiness());
         } else {
             GroupVolumes group = assessment.group().orElseThrow();
-            int active = group.group().keys().activeGeneration();
+            int active = assessment.volume().get().getSpec().getForm().getKeyGeneration();
             Optional<Explanation> pending = problem(resource, cluster, group)
                     .or(() -> remainingWork(resource, group, assessment.volume().get())
-                            .map(work -> new Explanation(REWRITING, work)));
+                            .map(work -> new Explanation("Rewriting", work)));
             next.keyGeneration(active == 0 ? null : active);
             conditions.set(
                     Moorage.ENCRYPTION_READY,
@@ -122,10 +122,11 @@ final class VolumeEncryption {
         return next.conditions(conditions.list()).build();
     }
 
-    /** Whether the status is about to change without a change of any resource. */
+    /** Whether the status may change soon without a change of any resource. */
     static boolean isChanging(VolumeStatus status) {
         return StatusConditions.find(status.conditions(), Moorage.ENCRYPTION_READY)
-                .filter(condition -> condition.getReason().equals(REWRITING))
+                .filter(condition ->
+                        status.volumeId() != null && condition.getStatus().equals("False"))
                 .isPresent();
     }
 
@@ -148,7 +149,11 @@ final class VolumeEncryption {
             return Optional.of("its data key is being wrapped anew; keep the former wrapping key");
         }
         // A clone reads extents of its source.
-        long outdated = stored.getLoansCount() > 0 ? group.outdatedExtents() : stored.getOutdatedExtents();
+        long outdated = stored.getLoansCount() > 0
+                ? Math.max(
+                        stored.getOutdatedExtents(),
+                        group.group().description().getKeys().getOutdatedExtents())
+                : stored.getOutdatedExtents();
         return outdated == 0 ? Optional.empty() : Optional.of(outdated + " extents are still to be rewritten");
     }
 }

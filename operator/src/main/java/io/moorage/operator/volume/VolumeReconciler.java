@@ -63,7 +63,7 @@ public final class VolumeReconciler implements Reconciler<Volume> {
     /** Minimal time between two statuses that differ only in usage. */
     private static final Duration USAGE_INTERVAL = Duration.ofSeconds(20);
 
-    private static final Duration KEY_CHANGE_INTERVAL = Duration.ofSeconds(3);
+    private static final Duration KEY_CHANGE_INTERVAL = Duration.ofSeconds(5);
 
     private final VolumeCatalogs catalogs;
     private final VolumeRestores restores;

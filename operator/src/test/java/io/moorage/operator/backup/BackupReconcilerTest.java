@@ -194,6 +194,33 @@ class BackupReconcilerTest {
         assertThat(part.list("", "", "", 10, CallOptions.DEFAULT).getEntriesCount())
                 .isEqualTo(1);
         assertThat(kubernetes.events("part")).contains("Restored");
+
+        kubernetes
+                .client()
+                .resources(Volume.class)
+                .inNamespace(kubernetes.namespace())
+                .withName("photos")
+                .patch(
+                        PatchContext.of(PatchType.JSON_MERGE),
+                        "{\"spec\":{\"encryption\":{\"keySecretRef\":{\"name\":\"k\"}}}}");
+        await().atMost(PATIENCE)
+                .until(() -> TestKubernetes.condition(
+                                kubernetes
+                                        .get(Volume.class, "photos")
+                                        .getStatus()
+                                        .conditions(),
+                                Moorage.ENCRYPTION_READY)
+                        .isPresent());
+        backup("encrypted", repository("backup-key"));
+        awaitBackup("encrypted", "True Complete");
+        Volume plain = new Volume();
+        plain.setMetadata(new ObjectMetaBuilder().withName("plain").build());
+        plain.setSpec(kubernetes.get(Volume.class, "all").getSpec());
+        kubernetes.create(plain);
+        await().atMost(PATIENCE)
+                .until(() -> String.valueOf(
+                                kubernetes.get(Volume.class, "plain").getStatus())
+                        .contains("the backup is of an encrypted volume"));
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.kv.Kv;
+import io.moorage.client.placement.FormRewrite;
 import io.moorage.crds.CommonTypes.DeletionPolicy;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.StorageCluster;
@@ -29,6 +30,7 @@ import io.moorage.protocol.DataKey;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -130,13 +132,12 @@ class KeyTasksTest {
         declare("first", null, 0);
         runUntil(() -> hasOnlyGeneration(0));
         assertThat(secretsOnDisk()).isEqualTo(SECRETS);
-        declare("first", "a", 1);
-        runUntil(() -> hasOnlyGeneration(1));
         declare("first", "a", 2);
         runUntil(() -> hasOnlyGeneration(2));
 
         assertThat(nodes.client().kv(ref()).log(0, 100, CALL).toString()).contains(SECRETS.get(3));
 
+        rewritesExtentsInItsOwnGroup();
         mistakesOnlyWarn();
         ByteString key = DataKey.random().secret();
         setSecret("a", key);
@@ -149,12 +150,29 @@ class KeyTasksTest {
         assertThat(secretsOnDisk()).isEmpty();
         nodes.start(0);
         await().atMost(PATIENCE).ignoreExceptions().until(() -> group().keys().isLocked());
-        runUntil(() -> hasOnlyGeneration(2));
+        runUntil(() -> hasOnlyGeneration(3));
         round();
-        assertThat(group().keys().activeGeneration()).isEqualTo(2);
+        assertThat(group().keys().activeGeneration()).isEqualTo(3);
 
         locksUntilTheKeyReturns(key);
         isErasedOnlyAfterItsTime();
+    }
+
+    /** The group then holds extents as a data group does, which must not count as those of another volume. */
+    private void rewritesExtentsInItsOwnGroup() throws Exception {
+        TestFiles.put(nodes.client().store(ref()), "large", TestFiles.content(100_000), CALL);
+        TestControlPlane.changeSettings(
+                nodes.client(),
+                "v",
+                spec -> spec.setForm(FormPolicy.newBuilder().setKeyGeneration(2)));
+        assertThat(group().description().getKeys().getOutdatedExtents()).isPositive();
+        FormRewrite pass = nodes.client().rewrite(group, nodes.status("v").volume());
+        while (!pass.isDone()) {
+            pass.step();
+        }
+        assertThat(group().description().getKeys().getOutdatedExtents()).isZero();
+        declare("first", "a", 3);
+        runUntil(() -> hasOnlyGeneration(3));
     }
 
     private void mistakesOnlyWarn() throws IOException {
@@ -173,7 +191,7 @@ class KeyTasksTest {
 
     private void locksUntilTheKeyReturns(ByteString key) throws IOException {
         kubernetes.delete(Secret.class, "a");
-        runUntil(() -> group().keys().isRevoked());
+        runUntil(() -> group().keys().isKeyUnavailable());
         assertThatThrownBy(this::assertReadable)
                 .isInstanceOfSatisfying(
                         MoorageException.class,
@@ -186,14 +204,14 @@ class KeyTasksTest {
         setSecret("a", DataKey.random().secret());
         runUntil(() -> group().keys().lockReason().contains("is not the key of this volume"));
         setSecret("a", key);
-        runUntil(() -> hasOnlyGeneration(2));
+        runUntil(() -> hasOnlyGeneration(3));
         // The client remembers the lock for a moment.
         await().atMost(PATIENCE).ignoreExceptions().untilAsserted(this::assertReadable);
     }
 
     private void isErasedOnlyAfterItsTime() {
         kubernetes.delete(Secret.class, "a");
-        runUntil(() -> group().keys().isRevoked()
+        runUntil(() -> group().keys().isKeyUnavailable()
                 && group().keys().notes().getVolumes(0).getExpires());
         volumes.clear();
         runUntil(() -> !NotedVolumes.deleted(group(), cluster).isEmpty());
@@ -290,6 +308,7 @@ class KeyTasksTest {
                         () -> volumes,
                         name -> volumes.isEmpty(),
                         id -> volumes.isEmpty(),
+                        false,
                         (subject, task) -> task.run()));
     }
 

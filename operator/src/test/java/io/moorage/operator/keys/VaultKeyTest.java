@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,7 +49,8 @@ class VaultKeyTest {
                     .addToData("ca.crt", base64.encodeToString(Files.readAllBytes(directory.resolve("vault-ca.pem"))))
                     .build());
             Reference secret = new Reference("vault");
-            KeySources sources = new KeySources(kubernetes.client(), kubernetes.namespace());
+            KeySources sources =
+                    new KeySources(kubernetes.client(), kubernetes.namespace(), List.of("https://" + address));
             WrappingKey key =
                     new VaultKey(new VaultTransit("https://" + address, null, "k", secret, secret, null), sources);
             DataKey data = DataKey.random();
@@ -59,6 +61,11 @@ class VaultKeyTest {
                     new VaultKey(new VaultTransit("https://" + address, null, "k", null, secret, null), sources),
                     first,
                     Cause.UNKNOWN);
+
+            assertThatThrownBy(() -> new VaultKey(
+                                    new VaultTransit("https://other", null, "k", secret, secret, null), sources)
+                            .wrap(data))
+                    .hasMessageContaining("spec.vaultAddresses");
 
             vault("write -f transit/keys/k/rotate");
             assertThat(key.unwrap(first).isCurrent()).isFalse();

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,15 +52,21 @@ public final class NodeKeys {
     public synchronized void load(UUID group) {
         List<Path> files =
                 files(group).stream().filter(file -> !Files.notExists(file)).toList();
+        List<ReplicaKeys> copies =
+                files.stream().flatMap(file -> read(file).stream()).toList();
         if (files.isEmpty()) {
             stored.remove(group);
+        } else if (copies.isEmpty()) {
+            stored.putIfAbsent(group, DAMAGED);
         } else {
-            stored.put(
-                    group,
-                    files.stream()
-                            .flatMap(file -> read(file).stream())
-                            .findFirst()
-                            .orElse(stored.getOrDefault(group, DAMAGED)));
+            stored.put(group, copies.get(0));
+            try {
+                if (Collections.frequency(copies, copies.get(0)) < files(group).size()) {
+                    write(group, copies.get(0));
+                }
+            } catch (IOException e) {
+                LOG.warn("group {}: cannot repair the second copy of its keys: {}", group, e.toString());
+            }
         }
     }
 
@@ -97,16 +104,20 @@ public final class NodeKeys {
     /** Replaces the file of a replica durably. */
     public synchronized void store(UUID group, ReplicaKeys keys) throws IOException {
         if (!keys.equals(of(group))) {
-            byte[] bytes = keys.toByteArray();
-            for (Path file : files(group)) {
-                DurableFiles.write(
-                        file,
-                        ByteBuffer.allocate(Integer.BYTES + bytes.length)
-                                .putInt(Crc32c.of(bytes))
-                                .put(bytes)
-                                .array());
-            }
+            write(group, keys);
             stored.put(group, keys);
+        }
+    }
+
+    private void write(UUID group, ReplicaKeys keys) throws IOException {
+        byte[] bytes = keys.toByteArray();
+        for (Path file : files(group)) {
+            DurableFiles.write(
+                    file,
+                    ByteBuffer.allocate(Integer.BYTES + bytes.length)
+                            .putInt(Crc32c.of(bytes))
+                            .put(bytes)
+                            .array());
         }
     }
 

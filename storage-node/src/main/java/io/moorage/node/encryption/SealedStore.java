@@ -5,6 +5,7 @@ import io.moorage.node.kv.ForwardingStore;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.protocol.DataKey;
+import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import net.jpountz.lz4.LZ4Factory;
 
 /**
@@ -50,13 +52,16 @@ public final class SealedStore extends ForwardingStore {
     }
 
     /** Copies all records into an empty store, and flushes that. Either store may be encrypted. */
-    public static void copy(KeyValueStore source, KeyValueStore target) throws InterruptedIOException {
+    public static void copy(KeyValueStore source, KeyValueStore target, BooleanSupplier hasRoom) throws IOException {
         for (Family family : Family.values()) {
             try (View view = source.view();
                     Cursor cursor = view.scan(family, new byte[0], KEY_ID)) {
                 while (cursor.valid()) {
                     if (Thread.currentThread().isInterrupted()) {
                         throw new InterruptedIOException("the node is stopping");
+                    }
+                    if (!hasRoom.getAsBoolean()) {
+                        throw new IOException("the disk has no room for a second copy of the state; enlarge it");
                     }
                     List<Mutation> batch = new ArrayList<>();
                     for (int bytes = 0; bytes < COPY_BATCH_BYTES && cursor.valid(); cursor.next()) {

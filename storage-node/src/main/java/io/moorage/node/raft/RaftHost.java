@@ -118,8 +118,14 @@ public final class RaftHost implements AutoCloseable {
                 client,
                 new MajorityCheck(resources.peers()),
                 superseded::contains);
-        this.encrypted =
-                new EncryptedReplicas(groups, stopped, membership, directory, resources, SupersededGroups::readMembers);
+        this.encrypted = new EncryptedReplicas(
+                groups,
+                stopped,
+                membership,
+                directory,
+                resources,
+                SupersededGroups::readMembers,
+                config.storage().reserveBytes());
         for (UUID group : locked) {
             encrypted.lock(group);
         }
@@ -206,7 +212,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** Moves away replicas of groups that were superseded by others. To be called every few seconds. */
     public void checkSupersession() throws IOException {
-        supersession.run(groups, stopped);
+        supersession.run(groups, stopped, encrypted);
     }
 
     public Replica replica(UUID group) {

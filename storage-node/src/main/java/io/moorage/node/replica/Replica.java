@@ -100,6 +100,13 @@ public final class Replica {
                 resources.keys().of(group).toBuilder().addAllUsedIds(used).build());
     }
 
+    /** Whether the log or the state has to be rewritten with the active key. */
+    public boolean usesFormerKey() {
+        return keys().filter(own ->
+                        !own.getUsedIdsList().equals(List.of(own.getRing().getActiveId())))
+                .isPresent();
+    }
+
     public void open() throws IOException {
         resources.keys().load(group);
         Files.createDirectories(directory);

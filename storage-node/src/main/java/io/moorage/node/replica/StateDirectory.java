@@ -90,7 +90,7 @@ public final class StateDirectory {
     }
 
     /** Copies the state of a closed replica to ready/ with another key, unless it has that one. @param key empty: decrypts it */
-    public void rewrite(Optional<DataKey> key) throws IOException {
+    public void rewrite(Optional<DataKey> key, long reserveBytes) throws IOException {
         open().close();
         if (keyId == key.map(DataKey::id).orElse(DataKey.PLAIN)) {
             return;
@@ -100,7 +100,8 @@ public final class StateDirectory {
                     KeyValueStore target = RocksKeyValueStore.open(rewritten, resources.rocks())) {
                 SealedStore.copy(
                         source,
-                        key.map(present -> SealedStore.open(target, present)).orElse(target));
+                        key.map(present -> SealedStore.open(target, present)).orElse(target),
+                        () -> rewritten.toFile().getUsableSpace() > reserveBytes);
             }
             DurableFiles.move(rewritten, ready);
         } finally {

@@ -105,6 +105,11 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         raft.formatUpgrade().check(group, request.getCommand());
         if (request.getCommand().hasHoldExtents()
                 && !request.getCommand().getHoldExtents().getReferenced()
+                && !request.getCommand()
+                        .getHoldExtents()
+                        .getOwner()
+                        .getHomeGroupId()
+                        .equals(request.getGroupId())
                 && raft.encrypted().keys().contains(group)) {
             // They would be lost with the key of this group.
             throw CallException.refused(

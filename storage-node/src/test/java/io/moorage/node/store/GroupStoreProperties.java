@@ -59,7 +59,7 @@ class GroupStoreProperties {
         if (seed % 5 == 0) {
             KeyValueStore plain = records;
             records = SealedStore.open(new MemoryKeyValueStore(), DataKey.random());
-            SealedStore.copy(plain, records);
+            SealedStore.copy(plain, records, () -> true);
         }
         GroupStore store = new GroupStore(records);
         FileModel model = new FileModel();

@@ -102,7 +102,7 @@ public final class Bucket {
     }
 
     public BucketDefault defaultEncryption() {
-        return new BucketDefault(s3(spec()).encryption(), spec().encryption() != null);
+        return new BucketDefault(s3(spec()).encryption(), volume.isEncrypted());
     }
 
     /** Whether responses name version ids: versioning is or was enabled. */

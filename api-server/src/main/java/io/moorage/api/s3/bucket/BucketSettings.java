@@ -229,7 +229,8 @@ public final class BucketSettings {
 
     public void putEncryption(S3Exchange exchange, Bucket bucket) throws IOException {
         DefaultEncryption setting = BucketDocuments.encryption(body(exchange));
-        encryption.checkKey(new BucketDefault(setting, bucket.spec().encryption() != null));
+        encryption.checkKey(
+                new BucketDefault(setting, bucket.defaultEncryption().isVolumeEncrypted()));
         change(bucket, changeS3(s3 -> s3.encryption(setting)));
         exchange.respond(200);
     }

@@ -27,7 +27,8 @@ public final class TestBuckets {
                         "1",
                         VolumeSpecBuilder.builder()
                                 .s3(S3SettingsBuilder.builder().owner(owner).build())
-                                .build()),
+                                .build(),
+                        false),
                 volumes);
     }
 

@@ -74,6 +74,8 @@ final class GroupStateMachine extends BaseStateMachine {
             replica.open();
             LogRewrite.trackKeys(storage.getStorageDir().getRoot().toPath(), replica.logCipher());
             flusher = groups.newSnapshotFlusher(replica);
+            // A member that is being rewritten must catch up from the log: a copy of this state has the former key.
+            flusher.deferWhile(replica::usesFormerKey);
             adoptPosition();
             readIndex = groups.newReadIndex(replica.group());
             proposer = groups.newProposer(groupId, replica.logCipher());

@@ -101,6 +101,15 @@ public record ReplicaStatus(
                 wantedReplicas = Math.max(wantedReplicas, volume.getSpec().getReplicas());
                 hasSystemVolume |= volume.getSpec().getName().equals("system");
             }
+            if (status.hasKeys()) {
+                int generation = status.getKeys().getRing().getCompleteGeneration();
+                status.getKeysBuilder()
+                        .setOutdatedExtents(volumes.stream()
+                                .mapToLong(volume -> volume.getSpec().getForm().getKeyGeneration() < generation
+                                        ? volume.getUsage().getExtents()
+                                        : volume.getOutdatedExtents())
+                                .sum());
+            }
             List<ExtentOwner> owners = reading.view().extentOwners();
             bytes += owners.stream().mapToLong(ExtentOwner::getStoredBytes).sum();
             Set<ByteString> superseded = new LinkedHashSet<>(reading.view().predecessors());

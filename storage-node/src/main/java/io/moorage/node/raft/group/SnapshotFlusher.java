@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.ratis.server.protocol.TermIndex;
 
@@ -22,6 +23,9 @@ final class SnapshotFlusher {
      */
     static final int MAX_REPLAY_ENTRIES = 2_000;
 
+    /** How much longer the log may grow while snapshots are deferred. */
+    private static final int DEFERRAL_FACTOR = 16;
+
     private final Flush flush;
     private final Consumer<Exception> onFailure;
     private final NodeConfig.Raft limits;
@@ -32,6 +36,7 @@ final class SnapshotFlusher {
     /** Counts replacements of the state: a flush that began before one says nothing about the new state. */
     private volatile long epoch;
 
+    private BooleanSupplier isDeferred = () -> false;
     private long lastFlushIndex;
     private long lastSnapshotIndex;
     private long bytesSinceSnapshot;
@@ -74,8 +79,8 @@ final class SnapshotFlusher {
     /** To be called after each applied entry. @param entryBytes its size in the log */
     void applied(TermIndex position, int entryBytes) {
         bytesSinceSnapshot += entryBytes;
-        boolean isSnapshotDue = bytesSinceSnapshot > limits.snapshotLogBytes()
-                || position.getIndex() - lastSnapshotIndex >= limits.snapshotLogEntries();
+        boolean isSnapshotDue =
+                exceedsLimits(position, 1) && (exceedsLimits(position, DEFERRAL_FACTOR) || !isDeferred.getAsBoolean());
         boolean isDue = isSnapshotDue || position.getIndex() - lastFlushIndex >= MAX_REPLAY_ENTRIES;
         if (!isDue || !running.compareAndSet(false, true)) {
             return;
@@ -91,6 +96,16 @@ final class SnapshotFlusher {
         } catch (RejectedExecutionException e) {
             running.set(false);
         }
+    }
+
+    private boolean exceedsLimits(TermIndex position, int times) {
+        return bytesSinceSnapshot / times > limits.snapshotLogBytes()
+                || (position.getIndex() - lastSnapshotIndex) / times >= limits.snapshotLogEntries();
+    }
+
+    /** Keeps more of the log while a condition holds. */
+    void deferWhile(BooleanSupplier condition) {
+        isDeferred = condition;
     }
 
     private void run(TermIndex position, long startEpoch, boolean isSnapshotDue) {

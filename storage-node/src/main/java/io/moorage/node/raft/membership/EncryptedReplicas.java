@@ -1,5 +1,7 @@
 package io.moorage.node.raft.membership;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.grpc.StatusRuntimeException;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.encryption.LogCipher;
@@ -27,6 +29,7 @@ import io.moorage.protocol.v1.UnwrappedRing;
 import io.moorage.protocol.v1.WrappedKey;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -44,7 +47,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>A key ring is replaced only together with its unwrapped keys, never by an older one, and never by one without a key in use.
- *   <li>A locked replica is erased only if its key is revoked and all its volumes are abandoned.
+ *   <li>A replica is erased only if it is locked and all its volumes are abandoned.
  * </ul>
  *
  * Changes hold the monitor of {@link GroupMembership}, except while files are rewritten. Thread-safe.
@@ -65,6 +68,11 @@ public final class EncryptedReplicas {
     private final ReplicaResources resources;
     private final NodeKeys keys;
     private final StoredMembers storedMembers;
+    private final long reserveBytes;
+
+    /** Why rewrites have failed lately. Each attempt stops the replica. */
+    private final Cache<UUID, String> failedRewrites =
+            Caffeine.newBuilder().expireAfterWrite(Duration.ofMinutes(5)).build();
 
     /** One rewrite at a time bounds the disk space and the threads that they take. */
     private final Semaphore rewriting = new Semaphore(1);
@@ -75,7 +83,9 @@ public final class EncryptedReplicas {
             GroupMembership membership,
             StorageDirectory directory,
             ReplicaResources resources,
-            StoredMembers storedMembers) {
+            StoredMembers storedMembers,
+            long reserveBytes) {
+        this.reserveBytes = reserveBytes;
         this.groups = groups;
         this.stopped = stopped;
         this.membership = membership;
@@ -198,10 +208,14 @@ public final class EncryptedReplicas {
      */
     public void rewrite(UUID group, long minIndex) throws IOException {
         Replica replica = groups.replica(group);
-        if (replica.keys()
-                .map(own -> own.getUsedIdsList().equals(List.of(own.getRing().getActiveId())))
-                .orElse(true)) {
+        if (!replica.usesFormerKey()) {
             return;
+        }
+        String failure = failedRewrites.getIfPresent(group);
+        if (failure != null) {
+            throw CallException.refused(
+                    ErrorCode.ERROR_CODE_UNAVAILABLE,
+                    "rewriting the replica has failed, and is repeated within 5 minutes: " + failure);
         }
         if (minIndex > 0) {
             replica.read(minIndex, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS))
@@ -212,7 +226,7 @@ public final class EncryptedReplicas {
             rewriteFiles(group);
             return;
         }
-        long neededBytes = 2 * new StateDirectory(directory.group(group), resources).bytes();
+        long neededBytes = reserveBytes + 2 * new StateDirectory(directory.group(group), resources).bytes();
         if (directory.freeBytes() < neededBytes) {
             throw CallException.refused(
                     ErrorCode.ERROR_CODE_DISK_FULL,
@@ -239,8 +253,11 @@ public final class EncryptedReplicas {
             stopped.suspend(group, Cause.REWRITING, "it is being rewritten with another key");
         }
         try {
-            new StateDirectory(directory.group(group), resources).rewrite(keys.active(group));
+            new StateDirectory(directory.group(group), resources).rewrite(keys.active(group), reserveBytes);
             LogRewrite.run(log(group), cipher);
+        } catch (IOException | RuntimeException e) {
+            failedRewrites.put(group, e.toString());
+            throw e;
         } finally {
             synchronized (membership) {
                 if (keys.isLocked(group)) {
@@ -256,7 +273,7 @@ public final class EncryptedReplicas {
     public void erase(UUID group) throws IOException {
         synchronized (membership) {
             KeyNotes notes = require(group).getNotes();
-            if (!notes.getRevoked() || keptVolumes(notes) > 0) {
+            if (!keys.isLocked(group) || keptVolumes(notes) > 0) {
                 throw unsafe(group, "it is erased only when its key is gone and all its volumes are deleted");
             }
             stopped.erase(group, directory.group(group));
@@ -284,7 +301,8 @@ public final class EncryptedReplicas {
         }
     }
 
-    private List<Member> members(UUID group) {
+    /** Returns the members that a stopped replica remembers. */
+    public List<Member> members(UUID group) {
         try {
             return storedMembers.read(log(group));
         } catch (IOException e) {

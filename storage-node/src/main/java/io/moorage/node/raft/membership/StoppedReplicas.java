@@ -140,14 +140,22 @@ public final class StoppedReplicas {
         if (!is(group, Cause.DAMAGED) && !is(group, cause)) {
             LOG.info("group {}: this node's replica is stopped: {}", group, reason);
             stopped.put(group, Stopped.now(cause, reason));
-            if (groups.contains(group)) {
-                groups.stop(group);
+            try {
+                if (groups.contains(group)) {
+                    groups.stop(group);
+                }
+            } catch (IOException | RuntimeException e) {
+                stopped.put(group, Stopped.now(Cause.FAILED, "it did not stop cleanly; restart the node: " + e));
+                throw e;
             }
         }
     }
 
     /** Checks the log of a suspended replica as a start of the node does, and opens it. */
     synchronized void resume(UUID group) {
+        if (!is(group, Cause.LOCKED) && !is(group, Cause.REWRITING)) {
+            return;
+        }
         try {
             String problem = inspection.inspect(group);
             if (problem.isEmpty()) {

@@ -13,6 +13,7 @@ import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Role;
 import io.moorage.protocol.v1.SucceedGroup;
 import java.io.IOException;
@@ -155,6 +156,11 @@ public final class QuorumLossRecovery {
         reachable.forEach((member, replica) -> {
             if (replica.getRole() == Role.ROLE_LEADER) {
                 throw unsafe(group, member + " is its leader; the group works");
+            }
+            if (replica.getState() == ReplicaState.REPLICA_STATE_LOCKED
+                    || replica.getState() == ReplicaState.REPLICA_STATE_REWRITING) {
+                throw unsafe(
+                        group, member + " may have a longer log, but " + replica.getReason() + "; wait until it runs");
             }
             if (LOG_LENGTH.compare(replica, own) > 0) {
                 throw unsafe(group, member + " has a longer log than this node; recover the group there");

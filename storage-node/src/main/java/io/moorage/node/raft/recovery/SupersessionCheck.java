@@ -2,6 +2,7 @@ package io.moorage.node.raft.recovery;
 
 import com.google.protobuf.ByteString;
 import io.moorage.node.raft.group.LocalGroups;
+import io.moorage.node.raft.membership.EncryptedReplicas;
 import io.moorage.node.raft.membership.StoppedReplicas;
 import io.moorage.node.raft.recovery.SupersededGroups.Succession;
 import io.moorage.node.rpc.CallException;
@@ -10,6 +11,7 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.DescribeResponse;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.protocol.v1.ReplicaState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,9 +66,18 @@ public final class SupersessionCheck {
         }
     }
 
-    /** Checks the groups that this node takes part in. */
-    public void run(LocalGroups groups, StoppedReplicas stopped) throws IOException {
+    /** Checks the groups that this node takes part in, and its locked replicas. */
+    public void run(LocalGroups groups, StoppedReplicas stopped, EncryptedReplicas encrypted) throws IOException {
         Map<UUID, Collection<String>> members = new HashMap<>();
+        stopped.status().forEach((group, status) -> {
+            if (status.state() == ReplicaState.REPLICA_STATE_LOCKED) {
+                members.put(
+                        group,
+                        encrypted.members(group).stream()
+                                .map(Member::getServiceAddress)
+                                .toList());
+            }
+        });
         for (UUID group : groups.ids()) {
             try {
                 DivisionInfo info = groups.division(group).getInfo();
@@ -79,9 +90,12 @@ public final class SupersessionCheck {
         }
         for (Map.Entry<UUID, UUID> found : successors(members).entrySet()) {
             UUID group = found.getKey();
-            stopped.stop(group, "it was superseded by group " + found.getValue());
-            moveAway(group, found.getValue(), groups.self());
-            stopped.movedAway(group);
+            // A locked replica must not be opened meanwhile.
+            synchronized (stopped) {
+                stopped.stop(group, "it was superseded by group " + found.getValue());
+                moveAway(group, found.getValue(), groups.self());
+                stopped.movedAway(group);
+            }
         }
     }
 

@@ -61,6 +61,15 @@ class SnapshotFlusherTest {
     }
 
     @Test
+    void defersSnapshotsOnlyUpToABound() {
+        flusher.deferWhile(() -> true);
+        apply(1001, 15 * BYTES);
+        assertThat(tasks).isEmpty();
+        apply(1002, 2 * BYTES);
+        assertThat(tasks).hasSize(1);
+    }
+
+    @Test
     void flushesAfterTheConfiguredNumberOfEntries() {
         for (int i = 1; i < ENTRIES; i++) {
             apply(1000 + i, 1);
