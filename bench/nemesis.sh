@@ -6,7 +6,7 @@
 #   SEED=7 ROUNDS=1 bench/nemesis.sh                     repeats one seed
 #   FAULTS=kill,pause,isolate ROUNDS=100 bench/nemesis.sh    only these faults
 #   WORKLOADS=files bench/nemesis.sh                     only these clients
-#   ENCRYPTED=true bench/nemesis.sh                      with an encrypted volume
+#   ENCRYPTED=true bench/nemesis.sh                      with an encrypted, compressed and deduplicated volume
 #   FAULTS=crash-leader NODES=3 WORKLOADS=register ROUNDS=1 SECONDS_EACH=600 bench/nemesis.sh
 #                                                        how long clients wait for the next leader
 set -euo pipefail

@@ -11,6 +11,10 @@ import io.moorage.it.nemesis.history.History.Counts;
 import io.moorage.it.nemesis.history.Interruptions;
 import io.moorage.it.nemesis.history.Timeline;
 import io.moorage.it.s3.S3Clients;
+import io.moorage.protocol.DataKey;
+import io.moorage.protocol.v1.Codec;
+import io.moorage.protocol.v1.FormPolicy;
+import io.moorage.testkit.TestControlPlane;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -92,6 +96,17 @@ final class Nemesis {
                 ApiServerFixture api = new ApiServerFixture(
                         cluster.clients().get(0), cluster.volume().group())) {
             api.createBucket(cluster.volume().name());
+            if (Boolean.getBoolean("nemesis.encrypted")) {
+                TestControlPlane.changeSettings(
+                        cluster.clients().get(0),
+                        cluster.volume().name(),
+                        spec -> spec.setForm(FormPolicy.newBuilder()
+                                .setKeyGeneration(1)
+                                .setCodec(Codec.CODEC_ZSTD)
+                                .setLevel(1)
+                                .setDeduplicate(true)
+                                .setChunkKey(DataKey.random().secret())));
+            }
             Workload s3 = new S3Workload(
                     S3Clients.of(TestUsers.ADMIN, api.s3()), cluster.volume().name(), MAX_FILE_SIZE);
             List<Workload> workloads = Stream.concat(

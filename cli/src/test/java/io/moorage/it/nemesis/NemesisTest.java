@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   <li>nemesis.rounds: each with a new cluster. Default 1
  *   <li>nemesis.seconds: with faults, per round. Default 15
  *   <li>nemesis.nodes: 3, or more for several groups. Default 4
- *   <li>nemesis.encrypted: whether the volume's group is encrypted. Default false
+ *   <li>nemesis.encrypted: whether the volume is encrypted, compressed and deduplicated. Default false
  *   <li>nemesis.faults: names of {@link Fault}s, separated by commas. Default: all
  *   <li>nemesis.workloads: names of {@link Workload}s, separated by commas. Default: all
  * </ul>
