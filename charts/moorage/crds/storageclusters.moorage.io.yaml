@@ -5695,6 +5695,12 @@ spec:
                     maxItems: 16
                     type: array
                 type: object
+              vaultAddresses:
+                description: URLs that Volumes may name in spec.encryption.vault.address. These servers get tokens and data keys. At most 16 items.
+                items:
+                  type: string
+                maxItems: 16
+                type: array
             type: object
             x-kubernetes-validations:
             - fieldPath: .groups
@@ -5893,7 +5899,7 @@ spec:
                             description: "Raft role: Leader, Follower, Candidate, Listener or Unknown."
                             type: string
                           state:
-                            description: "Ready, CatchingUp, Joining, Failed or Unreachable."
+                            description: "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed or Unreachable."
                             type: string
                         required:
                         - node
@@ -11800,6 +11806,12 @@ spec:
                     maxItems: 16
                     type: array
                 type: object
+              vaultAddresses:
+                description: URLs that Volumes may name in spec.encryption.vault.address. These servers get tokens and data keys. At most 16 items.
+                items:
+                  type: string
+                maxItems: 16
+                type: array
             type: object
             x-kubernetes-validations:
             - fieldPath: .groups
@@ -11998,7 +12010,7 @@ spec:
                             description: "Raft role: Leader, Follower, Candidate, Listener or Unknown."
                             type: string
                           state:
-                            description: "Ready, CatchingUp, Joining, Failed or Unreachable."
+                            description: "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed or Unreachable."
                             type: string
                         required:
                         - node

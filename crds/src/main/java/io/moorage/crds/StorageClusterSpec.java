@@ -145,6 +145,11 @@ public record StorageClusterSpec(
                 message = "each cold store needs its own name")
         List<TierTypes.ColdStore> coldStores,
 
+        @JsonPropertyDescription(
+                "URLs that Volumes may name in spec.encryption.vault.address. These servers get tokens and data keys.")
+        @Size(max = 16)
+        List<String> vaultAddresses,
+
         @JsonPropertyDescription("If true, the operator changes nothing in the cluster and only updates its status.")
         @Default("false")
         Boolean paused) {
@@ -167,6 +172,7 @@ public record StorageClusterSpec(
         maintenance = maintenance == null ? List.of() : List.copyOf(maintenance);
         sites = sites == null ? List.of() : List.copyOf(sites);
         coldStores = coldStores == null ? List.of() : List.copyOf(coldStores);
+        vaultAddresses = vaultAddresses == null ? List.of() : List.copyOf(vaultAddresses);
     }
 
     /** The groups of one replication factor. */

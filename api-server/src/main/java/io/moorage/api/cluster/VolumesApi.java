@@ -6,6 +6,7 @@ import io.moorage.api.http.Problem;
 import io.moorage.api.security.AuthorizedVolumes;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.control.ControlPlane;
 import io.moorage.client.control.ControlPlane.CloneOrigin;
 import io.moorage.client.control.ControlPlane.Reduction;
@@ -57,7 +58,8 @@ public final class VolumesApi {
             Map<String, String> labels,
             CloneBody cloneFrom,
             String compression,
-            Boolean deduplication) {}
+            Boolean deduplication,
+            ControlPlane.KeyChoice encryption) {}
 
     record CloneBody(String volume, String snapshot, String at) {}
 
@@ -76,7 +78,8 @@ public final class VolumesApi {
             ChangesBody changes,
             Long historyWindowSeconds,
             String compression,
-            Boolean deduplication) {
+            Boolean deduplication,
+            ControlPlane.KeyChoice encryption) {
         /** Sets the missing fields to what a new volume has. Keeps history window, compression and deduplication: changing them discards or rewrites data. */
         UpdateBody withDefaults() {
             return new UpdateBody(
@@ -88,7 +91,8 @@ public final class VolumesApi {
                     changes == null ? new ChangesBody(null, null) : changes,
                     historyWindowSeconds,
                     compression,
-                    deduplication);
+                    deduplication,
+                    encryption);
         }
     }
 
@@ -125,7 +129,8 @@ public final class VolumesApi {
                         body.labels() == null ? Map.of() : body.labels(),
                         owner,
                         Optional.ofNullable(body.cloneFrom()).map(from -> cloneOrigin(exchange, from)),
-                        reduction(body.compression(), body.deduplication())),
+                        reduction(body.compression(), body.deduplication()),
+                        keyChoice(exchange, body.encryption())),
                 waitTime(exchange));
         exchange.context().header("Location", "/storage/volumes/" + body.name());
         if (change.complete()) {
@@ -133,6 +138,14 @@ public final class VolumesApi {
         } else {
             accepted(exchange, body.name(), change.volume());
         }
+    }
+
+    /** A grant is not enough to name a Secret: it may be the key of another user. */
+    private static Optional<ControlPlane.KeyChoice> keyChoice(HttpExchange exchange, ControlPlane.KeyChoice choice) {
+        if (choice != null && choice.keySecret() != null) {
+            exchange.authorizer().check(ClusterRole.ADMIN);
+        }
+        return Optional.ofNullable(choice);
     }
 
     private CloneOrigin cloneOrigin(HttpExchange exchange, CloneBody from) {
@@ -165,8 +178,8 @@ public final class VolumesApi {
     private void update(HttpExchange exchange, UpdateBody body) throws IOException {
         String name = exchange.pathParam("volume");
         exchange.authorizer().checkManages(name);
-        if (body.historyWindowSeconds() != null) {
-            // The cluster role Operator is not enough, because a shorter window discards history.
+        if (body.historyWindowSeconds() != null || body.encryption() != null) {
+            // The cluster role Operator is not enough, because these can discard data.
             exchange.authorizer().check(Permission.MANAGE, Scope.below(name, ""));
         }
         VolumeChange change = plane.updateVolume(
@@ -178,7 +191,8 @@ public final class VolumesApi {
                         Optional.ofNullable(body.labels()),
                         Optional.ofNullable(body.changes()).map(VolumesApi::retention),
                         Optional.ofNullable(body.historyWindowSeconds()).map(VolumesApi::historyWindow),
-                        reduction(body.compression(), body.deduplication())),
+                        reduction(body.compression(), body.deduplication()),
+                        keyChoice(exchange, body.encryption())),
                 waitTime(exchange));
         if (change.complete()) {
             exchange.json(200, json(change.volume()));
@@ -299,6 +313,7 @@ public final class VolumesApi {
             labels.put(label.getName(), label.getValue());
         }
         json.put("labels", labels);
+        status.encryption().ifPresent(encryption -> json.put("encryption", encryption));
         json.put(
                 "createdAt",
                 volume.getCreatedAtMs() == 0

@@ -227,7 +227,7 @@ public final class RequestPipeline {
                     "{} {} {} {} {} ms",
                     exchange.client().address(),
                     frontEnd.accessLogName(exchange),
-                    context.req().getRequestURI(),
+                    audit.loggedPath(exchange),
                     context.statusCode(),
                     nanos / 1_000_000);
         }

@@ -7,11 +7,13 @@ import io.moorage.api.cluster.VolumeSettings;
 import io.moorage.api.kubernetes.ResourcePatcher.JsonPatch;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.control.ControlPlane;
 import io.moorage.client.control.ControlPlane.VolumeChange;
 import io.moorage.client.control.ControlPlane.VolumeRequest;
 import io.moorage.client.control.ControlPlane.VolumeUpdate;
 import io.moorage.client.control.ManagedVolume;
+import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
@@ -116,6 +118,12 @@ final class KubernetesVolumes implements VolumeSettings {
                 .filter(group -> !Boolean.TRUE.equals(group.dedicated()) && group.replicas() != null)
                 .map(GroupStatus::replicas)
                 .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    @Override
+    public boolean mayBeEncrypted(String name) {
+        return !watch.volumesKnown()
+                || watch.volume(name).flatMap(VolumeResources::encryption).isPresent();
     }
 
     private void requireKnownVolumes() {
@@ -390,6 +398,7 @@ final class KubernetesVolumes implements VolumeSettings {
                 .flatMap(cluster -> cluster.getStatus().deletedVolumes().stream())
                 .filter(volume -> live.mayStore(GroupId.parse(volume.group()), volume.name()))
                 .map(VolumeResources::show)
+                .map(volume -> volume.withEncryption(storedEncryption(volume)))
                 .toList();
     }
 
@@ -440,6 +449,9 @@ final class KubernetesVolumes implements VolumeSettings {
 
     /** Deletes what the storage nodes have of a volume that was deleted before. */
     private void deleteRemains(String name, boolean force) {
+        if (live.abandonIfLocked(name, group -> true, force)) {
+            return;
+        }
         List<VolumeRef> remains = live.stored(name);
         if (remains.isEmpty()) {
             throw notFound(name);
@@ -449,6 +461,9 @@ final class KubernetesVolumes implements VolumeSettings {
 
     /** Deletes a volume on the storage nodes. Keeps an empty one that snapshots need; the operator deletes it after them. */
     private void deleteData(VolumeRef volume, boolean force) {
+        if (live.abandonIfLocked(volume.name(), volume.group()::equals, force)) {
+            return;
+        }
         if (!force) {
             checkIsEmpty(volume);
         }
@@ -527,7 +542,33 @@ final class KubernetesVolumes implements VolumeSettings {
     }
 
     private ManagedVolume show(Volume volume) {
-        return VolumeResources.show(volume, live);
+        ManagedVolume shown = VolumeResources.show(volume, live);
+        return shown.withEncryption(VolumeResources.encryption(volume)
+                .map(state -> new ManagedVolume.EncryptionState(
+                        storedEncryption(shown).orElse(state).keySecret(),
+                        state.keyGeneration(),
+                        state.ready(),
+                        state.message())));
+    }
+
+    /** The keys as the storage nodes report them. A spec may name a Secret that is not in use yet, and clones have none. */
+    private Optional<ManagedVolume.EncryptionState> storedEncryption(ManagedVolume volume) {
+        return Optional.ofNullable(volume.group())
+                .flatMap(live.snapshot()::group)
+                .map(GroupSnapshot::keys)
+                .filter(keys -> keys.activeGeneration() > 0)
+                .map(keys -> {
+                    Reference secret = kubernetes
+                            .client()
+                            .getKubernetesSerialization()
+                            .unmarshal(keys.ring().getSource(), VolumeSpec.Encryption.class)
+                            .keySecretRef();
+                    return new ManagedVolume.EncryptionState(
+                            secret == null ? null : secret.name(),
+                            keys.activeGeneration(),
+                            !keys.isLocked(),
+                            keys.notes().getProblem());
+                });
     }
 
     private Resource<Volume> resource(String name) {

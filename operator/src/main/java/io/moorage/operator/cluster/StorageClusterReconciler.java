@@ -50,6 +50,7 @@ import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.keys.KeyTasks;
 import io.moorage.operator.tiering.ColdTierTasks;
 import io.moorage.operator.volume.DeletedVolumes;
 import io.moorage.protocol.BuildVersion;
@@ -87,6 +88,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link Applier} creates and updates the Kubernetes objects. {@link HeldPods} leaves waiting pods as they are.
  *   <li>{@link ScrubSchedule} starts scrubs that are due.
  *   <li>{@link GroupManager} creates, heals and balances Raft groups, in threads of its own.
+ *   <li>{@link KeyTasks} unlocks and locks encrypted groups, and changes their keys.
  *   <li>{@link RollingUpdate} deletes at most one outdated pod, and only while all groups are at full strength. Nodes of
  *       versions before TLS restart all at once.
  *   <li>{@link ExtentTasks} keeps the extents that groups store for each other in order, and moves some to emptier disks.
@@ -128,6 +130,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     private final GroupTasks groupTasks;
     private final GroupManager groupManager;
     private final ExtentTasks extentTasks;
+    private final KeyTasks keyTasks;
     private final DeletedVolumes deletedVolumes;
     private final ScrubSchedule scrubs;
     private final ColdTierTasks coldTier;
@@ -159,6 +162,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         this.groupTasks = groupTasks;
         this.groupManager = new GroupManager(groupTasks, events);
         this.extentTasks = new ExtentTasks(groupTasks, clock);
+        this.keyTasks = new KeyTasks(kubernetes, events, clock);
         this.deletedVolumes = deletedVolumes;
         this.scrubs = new ScrubSchedule(events);
         this.coldTier = new ColdTierTasks(events, registry, clock);
@@ -226,7 +230,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
             status = autoscale(round, status, context.getClient());
         }
         metrics.update(cluster, status, round.promisedBytes, now);
-        Duration next = round.busy || replicas == 0 ? BUSY_INTERVAL : IDLE_INTERVAL;
+        Duration next = round.busy || round.keysChange || replicas == 0 ? BUSY_INTERVAL : IDLE_INTERVAL;
         if (status.equals(cluster.getStatus())) {
             return UpdateControl.<StorageCluster>noUpdate().rescheduleAfter(next);
         }
@@ -277,8 +281,10 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 round.snapshot,
                 () -> endedGroupTasks.propagateEvent(id));
         round.busy |= changes.busy();
+
         changes.blocked().forEach(blocked -> report(round, "GroupsBlocked", blocked));
         rollOut(round, context.getClient());
+        manageKeys(round, client);
         extentTasks.run(
                 round.cluster, client, round.snapshot, !changes.busy(), () -> endedGroupTasks.propagateEvent(id));
         deleteUnclaimedData(round);
@@ -298,6 +304,24 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                         round.claims,
                         round.now)
                 .ifPresent(replacement -> replaceDisk(round, replacement, context.getClient()));
+    }
+
+    private void manageKeys(ClusterRound round, MoorageClient client) {
+        boolean isUpdating = round.update
+                        .flatMap(RollingUpdate::status)
+                        .filter(update -> update.nodeStartedTime() != null)
+                        .isPresent()
+                || round.nodePods.stream().anyMatch(Pod::isMarkedForDeletion);
+        round.keysChange = keyTasks.run(
+                round.cluster,
+                client,
+                round.snapshot,
+                new KeyTasks.Surroundings(
+                        () -> informers.get(round.cluster, Volume.class),
+                        name -> deletedVolumes.isDeleted(round.cluster, name),
+                        round.plan::isObsolete,
+                        isUpdating,
+                        (subject, task) -> groupTasks.startSlow(subject, "managing them", task, () -> {})));
     }
 
     private void replaceDisk(ClusterRound round, DiskReplacement replacement, KubernetesClient kubernetes) {

@@ -124,6 +124,7 @@ record VolumeAssessment(
     private static Optional<Explanation> degraded(
             Volume resource, StorageCluster cluster, GroupVolumes group, io.moorage.protocol.v1.Volume volume) {
         List<Explanation> all = new ArrayList<>();
+        VolumeEncryption.problem(resource, cluster, group).ifPresent(all::add);
         group.cluster().problemOfData(volume).ifPresent(problem -> all.add(new Explanation("DataNotReady", problem)));
         int desired = desiredMembers(cluster, group);
         otherNumberOfReplicas(resource, cluster, group, volume).ifPresent(all::add);

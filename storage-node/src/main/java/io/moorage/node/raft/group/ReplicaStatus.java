@@ -59,6 +59,7 @@ public record ReplicaStatus(
                 .addAllMembers(members)
                 .setMissingExtents(replica.missingExtents())
                 .setReclaimableBytes(replica.reclaimableBytes());
+        replica.keys().ifPresent(status::setKeys);
         setState(status, division, replica, members);
         if (!info.isAlive() || !replica.failure().isEmpty()) {
             // The log is closed and cannot be read.
@@ -86,7 +87,7 @@ public record ReplicaStatus(
         long entries = 0;
         long bytes = 0;
         boolean hasSystemVolume = false;
-        boolean isDedicated = false;
+        boolean isDedicated = status.hasKeys();
         int wantedReplicas = 0;
         try (Replica.Reading reading = replica.readNow()) {
             List<Volume> volumes = reading.view().volumes();
@@ -99,6 +100,15 @@ public record ReplicaStatus(
                 isDedicated |= volume.getSpec().getDedicated();
                 wantedReplicas = Math.max(wantedReplicas, volume.getSpec().getReplicas());
                 hasSystemVolume |= volume.getSpec().getName().equals("system");
+            }
+            if (status.hasKeys()) {
+                int generation = status.getKeys().getRing().getCompleteGeneration();
+                status.getKeysBuilder()
+                        .setOutdatedExtents(volumes.stream()
+                                .mapToLong(volume -> volume.getSpec().getForm().getKeyGeneration() < generation
+                                        ? volume.getUsage().getExtents()
+                                        : volume.getOutdatedExtents())
+                                .sum());
             }
             List<ExtentOwner> owners = reading.view().extentOwners();
             bytes += owners.stream().mapToLong(ExtentOwner::getStoredBytes).sum();
