@@ -15,6 +15,7 @@ import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.cluster.Members;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.placement.FormRewrite;
 import io.moorage.crds.CommonTypes.DeletionPolicy;
@@ -116,7 +117,9 @@ class KeyTasksTest {
         long written = nodes.client().calls().seen(group) / 4096;
         await().atMost(PATIENCE)
                 .ignoreExceptions()
-                .until(() -> group().replicas().get(survivor).getAppliedIndex() >= written);
+                .until(() -> group().replicas().get(survivor).getAppliedIndex() >= written
+                        && Members.ids(group().replicas().get(survivor).getMembersList())
+                                .contains(survivor));
         nodes.stop(2);
         nodes.stop(0);
         group = nodes.client().admin().recoverGroup(nodes.serviceAddresses().get(1), group, lost);
