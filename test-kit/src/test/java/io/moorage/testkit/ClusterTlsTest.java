@@ -98,6 +98,12 @@ class ClusterTlsTest {
         if (method.getServiceName().equals(ReplicaServiceGrpc.SERVICE_NAME)) {
             return EnumSet.of(PeerRole.NODE);
         }
+        if (Set.of("GetKeys", "SetKeys", "RewriteReplica").contains(method.getBareMethodName())) {
+            return EnumSet.of(PeerRole.NODE, PeerRole.OPERATOR);
+        }
+        if (method.equals(NodeServiceGrpc.getEraseReplicaMethod())) {
+            return EnumSet.of(PeerRole.OPERATOR);
+        }
         boolean isForAll =
                 method.equals(NodeServiceGrpc.getDescribeMethod()) || method.equals(ExtentServiceGrpc.getReadMethod());
         return isForAll ? CALLERS : EnumSet.of(PeerRole.API, PeerRole.OPERATOR);
