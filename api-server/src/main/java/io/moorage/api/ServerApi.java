@@ -33,7 +33,7 @@ final class ServerApi {
 
     void home(HttpExchange exchange) throws IOException {
         exchange.context().header("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'");
-        resource(exchange, "/index.html", "text/html; charset=utf-8");
+        resource(exchange, "/moorage-start.html", "text/html; charset=utf-8");
     }
 
     void openApi(HttpExchange exchange) throws IOException {

@@ -306,16 +306,16 @@ class KubernetesRestTest {
     }
 
     @Test
-    void volumeWithAnUnsupportedSettingIsDegradedAndUsable() throws Exception {
+    void volumeWithARefusedSizeIsDegradedAndUsable() throws Exception {
         assertStatus(rest.send("POST", "/storage/volumes", "{\"name\":\"modest\"}"), 201);
         operator.setPaused(true);
         admin.resource(resource("modest")).unlock().editStatus(volume -> {
             volume.setStatus(VolumeStatusBuilder.builder(volume.getStatus())
                     .conditions(List.of(new ConditionBuilder()
-                            .withType(Moorage.READY)
-                            .withStatus("False")
-                            .withReason(Moorage.NOT_SUPPORTED)
-                            .withMessage("spec.compression is not supported")
+                            .withType(Moorage.DEGRADED)
+                            .withStatus("True")
+                            .withReason(Moorage.OVERCOMMITTED)
+                            .withMessage("spec.size is too large")
                             .build()))
                     .build());
             return volume;
@@ -324,7 +324,7 @@ class KubernetesRestTest {
             JsonNode status =
                     json(rest.send("GET", "/storage/volumes/modest", null)).get("status");
             assertThat(status.get("phase").asText()).isEqualTo("Degraded");
-            assertThat(status.get("reason").asText()).isEqualTo("spec.compression is not supported");
+            assertThat(status.get("reason").asText()).isEqualTo("spec.size is too large");
         });
         assertStatus(rest.send("PUT", "/storage/volumes/modest/files/f", "x"), 201);
     }

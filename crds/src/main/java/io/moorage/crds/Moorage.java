@@ -1,6 +1,10 @@
 package io.moorage.crds;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.client.CustomResource;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import java.util.List;
 
 /** Constants that all custom resources share. */
@@ -21,9 +25,6 @@ public final class Moorage {
 
     /** Reason of a condition: the sizes of Volumes exceed spec.storage.overcommitPercent. */
     public static final String OVERCOMMITTED = "Overcommitted";
-
-    /** Reason of a Ready condition: this version does not support a feature that the spec asks for. */
-    public static final String NOT_SUPPORTED = "NotSupported";
 
     /** Annotation: while it is "true", the operator does not change the resource. */
     public static final String PAUSE_ANNOTATION = "moorage.io/pause";
@@ -63,5 +64,11 @@ public final class Moorage {
                 Backup.class,
                 ScheduledBackup.class,
                 StorageUser.class);
+    }
+
+    /** Builds a client that skips unknown fields, so that the resources of a later release can be read during its rollout or after a rollback. */
+    public static KubernetesClientBuilder clientBuilder() {
+        ObjectMapper mapper = new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        return new KubernetesClientBuilder().withKubernetesSerialization(new KubernetesSerialization(mapper, true));
     }
 }

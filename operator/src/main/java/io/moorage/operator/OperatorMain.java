@@ -1,12 +1,12 @@
 package io.moorage.operator;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.moorage.crds.Moorage;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -53,7 +53,7 @@ public final class OperatorMain {
         CountDownLatch stopped = new CountDownLatch(1);
         try (JvmGcMetrics gc = new JvmGcMetrics()) {
             gc.bindTo(registry);
-            KubernetesClient kubernetes = new KubernetesClientBuilder().build();
+            KubernetesClient kubernetes = Moorage.clientBuilder().build();
             log.info("Starting the Moorage operator on Java {} with {}", Runtime.version(), config);
             WatchedNamespaces namespaces =
                     new WatchedNamespaces(kubernetes, config.watchNamespaces(), NAMESPACES_INTERVAL_MS);

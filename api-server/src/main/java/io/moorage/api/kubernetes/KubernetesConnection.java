@@ -3,9 +3,9 @@ package io.moorage.api.kubernetes;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.moorage.api.config.ApiConfig;
+import io.moorage.crds.Moorage;
 import io.moorage.protocol.config.ConfigException;
 import java.io.File;
 import java.util.List;
@@ -39,6 +39,6 @@ public record KubernetesConnection(KubernetesClient client, String namespace, St
                     + " kubeconfig file says which it is: set it, or MOORAGE_KUBERNETES_NAMESPACE"));
         }
         return new KubernetesConnection(
-                new KubernetesClientBuilder().withConfig(settings).build(), namespace, config.cluster());
+                Moorage.clientBuilder().withConfig(settings).build(), namespace, config.cluster());
     }
 }

@@ -393,12 +393,9 @@ final class VolumeResources {
         }
         ManagedVolume status =
                 ManagedVolume.of(merged(resource, home, live), home.get().group(), replicas, live.snapshot());
-        Optional<Condition> unsupported = ready(resource)
-                .filter(ready -> "False".equals(ready.getStatus()))
-                .filter(ready -> ready.getReason() != null && ready.getReason().endsWith(Moorage.NOT_SUPPORTED))
-                .or(() -> condition(resource, Moorage.DEGRADED)
-                        .filter(degraded -> Moorage.OVERCOMMITTED.equals(degraded.getReason())));
-        if (status.phase() == ManagedVolume.Phase.READY && unsupported.isPresent()) {
+        Optional<Condition> refused = condition(resource, Moorage.DEGRADED)
+                .filter(degraded -> Moorage.OVERCOMMITTED.equals(degraded.getReason()));
+        if (status.phase() == ManagedVolume.Phase.READY && refused.isPresent()) {
             // It works, but lacks a requested feature or size. Other reasons repeat what the nodes report here
             // directly.
             return new ManagedVolume(
@@ -406,7 +403,7 @@ final class VolumeResources {
                     status.group(),
                     replicas,
                     ManagedVolume.Phase.DEGRADED,
-                    unsupported.get().getMessage(),
+                    refused.get().getMessage(),
                     status.members());
         }
         return status;

@@ -3,10 +3,10 @@ package io.moorage.cli.cluster;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.moorage.cli.kubelet.Kubelet;
 import io.moorage.cli.process.PortPlan;
+import io.moorage.crds.Moorage;
 import io.moorage.localkubernetes.Kubeconfig;
 import io.moorage.localkubernetes.LocalKubernetes;
 import io.moorage.operator.MoorageOperator;
@@ -60,7 +60,7 @@ public final class Supervisor implements AutoCloseable {
                 .withConnectionTimeout(KUBERNETES_TIMEOUT_MS)
                 .withRequestTimeout(KUBERNETES_TIMEOUT_MS)
                 .build();
-        client = new KubernetesClientBuilder().withConfig(config).build();
+        client = Moorage.clientBuilder().withConfig(config).build();
         operator = new MoorageOperator(
                 client,
                 new OperatorConfig(

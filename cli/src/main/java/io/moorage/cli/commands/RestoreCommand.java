@@ -219,7 +219,7 @@ public final class RestoreCommand extends CliCommand {
 
     /** Waits until a volume is filled, and returns what went wrong. Puts what is left of a damaged backup into service. */
     private static Optional<String> await(PlannedResource volume, LocalClusterClient cluster) throws IOException {
-        JsonNode outcome = cluster.awaitOutcome(volume.resource(), List.of(FAILED, DAMAGED, Moorage.NOT_SUPPORTED));
+        JsonNode outcome = cluster.awaitOutcome(volume.resource(), List.of(FAILED, DAMAGED));
         if (LocalClusterClient.isTrue(outcome, Moorage.READY)) {
             return Optional.empty();
         }

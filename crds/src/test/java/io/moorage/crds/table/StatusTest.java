@@ -34,8 +34,8 @@ class StatusTest {
     private static final List<Condition> CONDITIONS = List.of(new ConditionBuilder()
             .withType(Moorage.READY)
             .withStatus("False")
-            .withReason(Moorage.NOT_SUPPORTED)
-            .withMessage("spec.compression is Zstd, which this version cannot do: set it to None")
+            .withReason(Moorage.OVERCOMMITTED)
+            .withMessage("spec.size is too large")
             .withLastTransitionTime(TIME)
             .withObservedGeneration(3L)
             .build());

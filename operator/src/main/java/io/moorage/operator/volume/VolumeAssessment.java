@@ -1,11 +1,9 @@
 package io.moorage.operator.volume;
 
 import io.moorage.client.placement.MisplacedExtents;
-import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.Volume;
-import io.moorage.crds.VolumeSpec;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.RetryDelays.NextRound;
 import io.moorage.operator.tiering.TierPolicies;
@@ -98,27 +96,11 @@ record VolumeAssessment(
     }
 
     private static Optional<Explanation> notReady(Volume resource, GroupVolumes group) {
-        return unsupportedFields(resource.getSpec())
-                .or(() -> group.hasLeader() && group.volumesKnown()
-                        ? Optional.empty()
-                        : Optional.of(new Explanation(
-                                "NoLeader",
-                                "its group " + group.id() + " has no leader with a majority; "
-                                        + describeMembers(group))));
-    }
-
-    /** The fields of a spec that ask for features which storage nodes do not have yet; empty if there are none. */
-    static Optional<Explanation> unsupportedFields(VolumeSpec spec) {
-        List<String> fields = new ArrayList<>();
-        if (spec.encryption() != null) {
-            fields.add("spec.encryption");
-        }
-        return fields.isEmpty()
+        return group.hasLeader() && group.volumesKnown()
                 ? Optional.empty()
                 : Optional.of(new Explanation(
-                        Moorage.NOT_SUPPORTED,
-                        "this version does not support " + String.join(", ", fields) + "; remove "
-                                + (fields.size() == 1 ? "the field" : "these fields")));
+                        "NoLeader",
+                        "its group " + group.id() + " has no leader with a majority; " + describeMembers(group)));
     }
 
     private static Optional<Explanation> degraded(

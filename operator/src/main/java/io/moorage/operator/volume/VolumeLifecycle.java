@@ -84,10 +84,7 @@ final class VolumeLifecycle {
         if (catalog.isEmpty()) {
             return Optional.empty();
         }
-        Optional<Explanation> unsupported = VolumeAssessment.unsupportedFields(volume.getSpec());
-        if (!created && unsupported.isPresent()) {
-            return Optional.of(VolumeAssessment.unavailable(unsupported.get()));
-        }
+
         boolean paused = CustomResources.isPaused(cluster);
         VolumeLocation location = locate(volume, cluster, catalog.get());
         Optional<VolumeAssessment> waiting =
