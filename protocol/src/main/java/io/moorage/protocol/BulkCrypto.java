@@ -12,6 +12,8 @@ import org.conscrypt.Conscrypt;
  * Ciphers and hashes for user data, from BoringSSL (Conscrypt). Those of the JDK use the processor's instructions only after the optimizing
  * compiler has compiled them, which local clusters do without: AES-GCM then does 20 MB/s instead of 2,500. They are the fallback on
  * platforms for which Conscrypt has no library.
+ *
+ * <p>Each call of a cipher or HMAC copies the whole arrays that it gets, whatever part it uses. Do not pass short parts of long arrays.
  */
 public final class BulkCrypto {
     private static final Provider NATIVE = Conscrypt.isAvailable() ? Conscrypt.newProvider() : null;

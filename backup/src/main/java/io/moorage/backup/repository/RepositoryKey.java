@@ -27,12 +27,6 @@ final class RepositoryKey {
     /** Bytes that encryption adds: a random initialization vector before, and the authentication code behind. */
     static final int OVERHEAD = 32;
 
-    /**
-     * Bytes per call of the cipher. HotSpot uses the processor's AES instructions only after thousands of calls, which
-     * would take gigabytes if each call processed a whole blob.
-     */
-    private static final int SLICE_BYTES = 1024;
-
     private static final int HALF = 16;
     private static final int BYTES = 64;
     private static final int SCRYPT_N = 32_768;
@@ -146,11 +140,7 @@ final class RepositoryKey {
         try {
             Cipher cipher = BulkCrypto.cipher("AES/CTR/NoPadding");
             cipher.init(Cipher.ENCRYPT_MODE, encryption, new IvParameterSpec(vector));
-            int written = outputOffset;
-            for (int done = 0; done < length; done += SLICE_BYTES) {
-                written += cipher.update(input, offset + done, Math.min(SLICE_BYTES, length - done), output, written);
-            }
-            cipher.doFinal(output, written);
+            cipher.doFinal(input, offset, length, output, outputOffset);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(e);
         }

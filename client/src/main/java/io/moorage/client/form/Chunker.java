@@ -39,6 +39,9 @@ public final class Chunker {
     private final Mac hmac;
     private final long[] gear = new long[256];
 
+    /** The body's buffer is too long to pass to the HMAC, see {@link BulkCrypto}. */
+    private final byte[] slice = new byte[32 << 10];
+
     public Chunker(ByteString key) {
         hmac = BulkCrypto.hmacSha256(key.toByteArray());
         // The algorithm of java.util.Random is specified, so every JDK draws the same table.
@@ -61,14 +64,21 @@ public final class Chunker {
             }
             int offset = body.offset() + done;
             int length = cut(body.bytes(), offset, Math.min(sizes.max(), available - done), sizes);
-            // The first byte sets these hashes apart from those of inline extents.
-            hmac.update((byte) 0);
-            hmac.update(body.bytes(), offset, length);
-            byte[] hash = hmac.doFinal();
-            chunks.add(new Chunk(ByteString.copyFrom(hash, 0, StoreLimits.CHUNK_HASH_BYTES), length));
+            chunks.add(new Chunk(hash(body.bytes(), offset, length), length));
             done += length;
         }
         return chunks;
+    }
+
+    private ByteString hash(byte[] bytes, int offset, int length) {
+        // The first byte sets these hashes apart from those of inline extents.
+        hmac.update((byte) 0);
+        for (int done = 0; done < length; done += slice.length) {
+            int part = Math.min(slice.length, length - done);
+            System.arraycopy(bytes, offset + done, slice, 0, part);
+            hmac.update(slice, 0, part);
+        }
+        return ByteString.copyFrom(hmac.doFinal(), 0, StoreLimits.CHUNK_HASH_BYTES);
     }
 
     private int cut(byte[] bytes, int offset, int max, Sizes sizes) {

@@ -28,6 +28,11 @@ public final class FrameCipher {
     private final SecretKey key;
     private final Cipher cipher = BulkCrypto.cipher("AES/GCM/NoPadding");
 
+    /** The callers' buffers may be long, see {@link BulkCrypto}. */
+    private final byte[] input = new byte[FRAME_BYTES + TAG_BYTES];
+
+    private final byte[] output = new byte[FRAME_BYTES + TAG_BYTES];
+
     /** @param key 32 bytes that encrypt no other stream */
     public FrameCipher(byte[] key) {
         this.key = new SecretKeySpec(key, "AES");
@@ -39,7 +44,7 @@ public final class FrameCipher {
         return key;
     }
 
-    /** Appends a frame and its tag to {@code out}. Both buffers must be on the heap. */
+    /** Appends a frame and its tag to {@code out}. */
     public void encrypt(long frame, boolean isLast, ByteBuffer plain, ByteBuffer out) {
         run(Cipher.ENCRYPT_MODE, frame, isLast, plain, out);
     }
@@ -56,13 +61,9 @@ public final class FrameCipher {
                 .array();
         try {
             cipher.init(mode, key, new GCMParameterSpec(8 * TAG_BYTES, nonce));
-            int bytes = cipher.doFinal(
-                    in.array(),
-                    in.arrayOffset() + in.position(),
-                    in.remaining(),
-                    out.array(),
-                    out.arrayOffset() + out.position());
-            out.position(out.position() + bytes);
+            int length = in.remaining();
+            in.get(input, 0, length);
+            out.put(output, 0, cipher.doFinal(input, 0, length, output));
         } catch (AEADBadTagException e) {
             throw ExtentDecoder.corrupt("frame " + frame + " fails its authentication");
         } catch (GeneralSecurityException e) {
