@@ -1,5 +1,8 @@
 package io.moorage.protocol;
 
+import java.util.Arrays;
+
+
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
@@ -82,8 +85,7 @@ public final class DataKey {
         try {
             for (int frame = 0; frame < frames; frame++) {
                 int from = frame * FRAME_BYTES;
-                cipher(Cipher.ENCRYPT_MODE, sealed, frame, frames, context)
-                        .doFinal(plain, from, Math.min(FRAME_BYTES, plain.length - from), sealed, offsetOf(frame));
+                run(cipher(Cipher.ENCRYPT_MODE, sealed, frame, frames, context), plain, from, Math.min(FRAME_BYTES, plain.length - from), sealed, offsetOf(frame));
             }
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("AES-GCM cannot encrypt", e);
@@ -101,10 +103,15 @@ public final class DataKey {
         for (int frame = 0; frame < frames; frame++) {
             int from = offsetOf(frame);
             int length = Math.min(FRAME_BYTES + TAG_BYTES, sealed.length - from);
-            cipher(Cipher.DECRYPT_MODE, sealed, frame, frames, context)
-                    .doFinal(sealed, from, length, plain, frame * FRAME_BYTES);
+            run(cipher(Cipher.DECRYPT_MODE, sealed, frame, frames, context), sealed, from, length, plain, frame * FRAME_BYTES);
         }
         return plain;
+    }
+
+    /** Passes a copy of the frame, because the arrays may be long: see {@link BulkCrypto}. */
+    private static void run(Cipher cipher, byte[] in, int from, int length, byte[] out, int to) throws GeneralSecurityException {
+        byte[] result = cipher.doFinal(Arrays.copyOfRange(in, from, from + length));
+        System.arraycopy(result, 0, out, to, result.length);
     }
 
     private static int offsetOf(int frame) {
