@@ -77,7 +77,8 @@ space() {
   for volume in none lz4 zstd deduplicated zstd-deduplicated all; do
     create "$volume"
     before=$(extent_bytes)
-    moorage put -r "$work/tree/." "$volume:" >/dev/null 2>&1
+    # One file at a time: a chunk that two uploads send at once takes its space twice for 10 minutes.
+    moorage put --jobs 1 -r "$work/tree/." "$volume:" >/dev/null 2>&1
     moorage fsck "$volume" >/dev/null
     report "$volume" $(($(extent_bytes) - before))
   done

@@ -130,7 +130,8 @@ public final class ColdTierTasks {
             String problem =
                     survey == null ? former.problem() : survey.problems().get(id);
             if (survey == null || !survey.isComplete()) {
-                statuses.add(new ColdStoreStatus(store, former.bytes(), problem));
+                long counted = survey == null ? 0 : survey.bytes().getOrDefault(id, 0L);
+                statuses.add(new ColdStoreStatus(store, Math.max(former.bytes(), counted), problem));
             } else if (declared.contains(store) || survey.bytes().containsKey(id)) {
                 statuses.add(new ColdStoreStatus(store, survey.bytes().getOrDefault(id, 0L), problem));
             }
@@ -273,6 +274,12 @@ public final class ColdTierTasks {
             VolumeTiering work = state.volumes.computeIfAbsent(key, id -> new VolumeTiering(client, home, clock));
             if (mayAct() && resource.filter(CustomResources::isPaused).isEmpty()) {
                 TierPolicy policy = TierPolicies.of(resource, cluster, freePercent(home, volume), clock.instant());
+                if (volume.getSpec().getForm().getKeyGeneration() == 0
+                        && resource.filter(each -> each.getSpec().encryption() != null)
+                                .isPresent()) {
+                    // Encryption is wanted, and has not reached the extents yet.
+                    policy = policy.toBuilder().setMayOffload(false).build();
+                }
                 long bytesPerSecond = Quantity.getAmountInBytes(
                                 cluster.getSpec().rebalancing().bytesPerSecond())
                         .longValue();
