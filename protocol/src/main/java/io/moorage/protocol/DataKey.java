@@ -1,13 +1,11 @@
 package io.moorage.protocol;
 
-import java.util.Arrays;
-
-
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.crypto.AEADBadTagException;
@@ -85,7 +83,13 @@ public final class DataKey {
         try {
             for (int frame = 0; frame < frames; frame++) {
                 int from = frame * FRAME_BYTES;
-                run(cipher(Cipher.ENCRYPT_MODE, sealed, frame, frames, context), plain, from, Math.min(FRAME_BYTES, plain.length - from), sealed, offsetOf(frame));
+                run(
+                        cipher(Cipher.ENCRYPT_MODE, sealed, frame, frames, context),
+                        plain,
+                        from,
+                        Math.min(FRAME_BYTES, plain.length - from),
+                        sealed,
+                        offsetOf(frame));
             }
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("AES-GCM cannot encrypt", e);
@@ -103,13 +107,20 @@ public final class DataKey {
         for (int frame = 0; frame < frames; frame++) {
             int from = offsetOf(frame);
             int length = Math.min(FRAME_BYTES + TAG_BYTES, sealed.length - from);
-            run(cipher(Cipher.DECRYPT_MODE, sealed, frame, frames, context), sealed, from, length, plain, frame * FRAME_BYTES);
+            run(
+                    cipher(Cipher.DECRYPT_MODE, sealed, frame, frames, context),
+                    sealed,
+                    from,
+                    length,
+                    plain,
+                    frame * FRAME_BYTES);
         }
         return plain;
     }
 
     /** Passes a copy of the frame, because the arrays may be long: see {@link BulkCrypto}. */
-    private static void run(Cipher cipher, byte[] in, int from, int length, byte[] out, int to) throws GeneralSecurityException {
+    private static void run(Cipher cipher, byte[] in, int from, int length, byte[] out, int to)
+            throws GeneralSecurityException {
         byte[] result = cipher.doFinal(Arrays.copyOfRange(in, from, from + length));
         System.arraycopy(result, 0, out, to, result.length);
     }
