@@ -85,8 +85,7 @@ public final class MoorageClient implements AutoCloseable {
 
     /** Begins to bring the extents of a volume into the form that its state asks for. */
     public FormRewrite rewrite(GroupId home, Volume state) {
-        VolumeRef volume =
-                new VolumeRef(state.getSpec().getName(), home, state.getId(), Consistency.CONSISTENCY_QUORUM);
+        VolumeRef volume = VolumeRef.of(home, state);
         writer.forgetSettings(volume);
         return new FormRewrite(this, volume, state, new StoredReader(volume, 0, directory, channels), writer, joiner);
     }

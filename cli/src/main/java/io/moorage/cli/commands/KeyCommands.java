@@ -145,7 +145,7 @@ final class KeyCommands {
                     "This deletes volume " + name + " with its snapshots, and its key in Secret " + secret
                             + ". Type the name of the volume:",
                     name);
-            confirm(answers, "Without the key, nobody can ever read the data again. Type 'erase':", "erase");
+            confirm(answers, "Without the key, the data is lost permanently. Type 'erase':", "erase");
             // The volume first, because Object Lock may forbid its deletion.
             session.client().delete(ApiRequest.of("DELETE", VolumeCommands.path(name) + "?force=true"));
             if (cluster.find(secret(secret)).isPresent()) {

@@ -13,7 +13,6 @@ import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
-import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentOwner;
@@ -27,7 +26,6 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Moves single extents between storage nodes and cold stores while their volumes are in use. Both directions make a copy under a new id,
@@ -65,9 +63,8 @@ public final class TierMover {
                 .setOwnerId(volume.getOwnerId())
                 .setIdLow(ColdObjects.newIdLow(listedAtMs))
                 .build();
-        VolumeRef ref = new VolumeRef(volume.getSpec().getName(), home, volume.getId(), Consistency.CONSISTENCY_QUORUM);
         int length = copy.getStoredLength();
-        StoredReader reader = new StoredReader(ref, 0, directory, channels);
+        StoredReader reader = new StoredReader(VolumeRef.of(home, volume), 0, directory, channels);
         try {
             for (int at = 0; at < length; at += ColdObjects.PART_BYTES) {
                 int bytes = Math.min(ColdObjects.PART_BYTES, length - at);
@@ -111,10 +108,7 @@ public final class TierMover {
         GroupSnapshot to = chooseGroup(home, volume);
         ExtentOwner owner = ExtentCalls.ownerOf(home, volume);
         int length = source.getStoredLength();
-        ExtentPlacement.Place place = new ExtentPlacement.Place(
-                new VolumeRef(owner.getVolumeName(), to.id(), owner.getId(), Consistency.CONSISTENCY_QUORUM),
-                Optional.of(owner),
-                length);
+        ExtentPlacement.Place place = ExtentPlacement.Place.held(to.id(), VolumeRef.of(home, volume), volume);
         GroupDirectory.Route route = new GroupDirectory.Route(to.members(), to.leaderId());
         try (ExtentUpload upload = new ExtentUpload(place, route, channels, STALL, CallOptions.DEFAULT.deadline())) {
             upload.begin(source.getIdHigh(), length);

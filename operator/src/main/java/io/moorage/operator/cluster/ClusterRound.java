@@ -153,7 +153,7 @@ final class ClusterRound {
         return group.members().size() == 1 && group.keys().notes().getOnlyInMemory();
     }
 
-    /** Whether a group cannot be unlocked. It serves nobody, so restarting its nodes does no harm. */
+    /** Whether a group cannot be unlocked. It serves no requests, so restarting its nodes does no harm. */
     private boolean isLocked(GroupId id) {
         return snapshot.group(id)
                 .map(GroupSnapshot::keys)

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * Grants the sizes of new and growing Volumes within spec.storage.overcommitPercent, one at a time. The statuses of the Volumes
- * record what was granted. This class also remembers it, because the cache shows a new status only later. Thread-safe.
+ * record the granted sizes. This class also remembers them, because the informer cache shows a new status only later. Thread-safe.
  */
 final class SizeAdmission {
     private final Function<String, Stream<Volume>> volumesOfNamespace;
