@@ -99,7 +99,7 @@ spec:
                       rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Ki')) >= 0
                 type: object
               cloneFrom:
-                description: "State of another volume with which this one begins. Both share the bytes of files above 64 KiB, and are independent otherwise. The clone serves requests when it has all entries. If the cluster has data of this volume already, nothing is cloned. Can be removed but not changed. Must not have both snapshot and at. Cannot be combined with restoreFrom: remove one of them."
+                description: "State of another volume with which this one begins. Both share the bytes of files above 64 KiB, and are independent otherwise. The clone serves requests at once, while its records are copied. If the cluster has data of this volume already, nothing is cloned. Can be removed but not changed. Must not have both snapshot and at. Cannot be combined with restoreFrom: remove one of them."
                 properties:
                   at:
                     description: "Time within the history window of that volume in RFC 3339, such as 2026-12-24T18:00:00Z."
@@ -1155,7 +1155,7 @@ spec:
                       rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Ki')) >= 0
                 type: object
               cloneFrom:
-                description: "State of another volume with which this one begins. Both share the bytes of files above 64 KiB, and are independent otherwise. The clone serves requests when it has all entries. If the cluster has data of this volume already, nothing is cloned. Can be removed but not changed. Must not have both snapshot and at. Cannot be combined with restoreFrom: remove one of them."
+                description: "State of another volume with which this one begins. Both share the bytes of files above 64 KiB, and are independent otherwise. The clone serves requests at once, while its records are copied. If the cluster has data of this volume already, nothing is cloned. Can be removed but not changed. Must not have both snapshot and at. Cannot be combined with restoreFrom: remove one of them."
                 properties:
                   at:
                     description: "Time within the history window of that volume in RFC 3339, such as 2026-12-24T18:00:00Z."

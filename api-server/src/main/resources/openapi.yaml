@@ -141,7 +141,7 @@ paths:
   /storage/volumes/{volume}/restore:
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
-      summary: Make a volume, directory or file equal to an earlier state; the present state becomes a snapshot
+      summary: Make a volume, directory or file equal to an earlier state, atomically; the present state becomes a snapshot
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Restore'}}}}
       responses: {'200': {description: 'Numbers of keys (added, changed, removed), and undoSnapshot, which is null if nothing changed'}, default: {$ref: '#/components/responses/Problem'}}
   /storage/volumes/{volume}/replication:
@@ -644,7 +644,6 @@ components:
         from: {type: string, description: Name of a snapshot or a time}
         path: {type: string, description: 'A file, or a directory with "/" at its end; default: the whole volume'}
         undoSnapshot: {type: string, description: 'Name for the snapshot of the present state; default: before-restore-TIME'}
-        inSteps: {type: boolean, default: false, description: 'Restore 1000 keys at a time: not atomic, but without a size limit'}
     NewNodes:
       type: object
       additionalProperties: false

@@ -137,7 +137,8 @@ final class FakeOperator implements AutoCloseable {
                 TestControlPlane.findVolume(client, from.volume()).orElseThrow());
         GrpcVolumeOperations operations = new GrpcVolumeOperations(client);
         io.moorage.protocol.v1.Volume clone = operations.startClone(source, from, spec);
-        while (clone.hasCloning()) {
+        // Tests check usage and references, which need all records.
+        while (clone.hasCloning() || clone.hasCopying()) {
             clone = operations.continueClone(source.group(), clone.getId());
         }
         return clone;

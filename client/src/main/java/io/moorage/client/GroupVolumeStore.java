@@ -78,7 +78,7 @@ record GroupVolumeStore(
 
     @Override
     public VolumeHistory history() {
-        return new VolumeHistory(this, calls, pins);
+        return new VolumeHistory(this, calls);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.moorage.client;
 
+import io.moorage.client.rpc.Backoff;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.protocol.SnapshotNames;
 import io.moorage.protocol.v1.Command;
@@ -15,13 +16,19 @@ import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReadHistoryRequest;
 import io.moorage.protocol.v1.ReadHistoryResponse;
 import io.moorage.protocol.v1.ReleasePin;
+import io.moorage.protocol.v1.RestoreProgress;
+import io.moorage.protocol.v1.RestoreProgress.Phase;
 import io.moorage.protocol.v1.RestoreResult;
 import io.moorage.protocol.v1.RestoreState;
+import io.moorage.protocol.v1.StartRestore;
+import io.moorage.protocol.v1.Volume;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
@@ -30,7 +37,7 @@ import java.util.Set;
  * it with {@link CallOptions#withAsOfVersion}. Calls block and throw {@link MoorageException}. Thread-safe.
  */
 public final class VolumeHistory {
-    private static final int KEYS_PER_STEP = 1000;
+    private static final Duration RESTORE_POLL = Duration.ofMillis(200);
 
     /**
      * A snapshot under the name by which it is read.
@@ -49,20 +56,17 @@ public final class VolumeHistory {
      *
      * @param path a file, a directory that ends with "/", or "" for the whole volume
      * @param undoSnapshot name for a new snapshot of the state before the restore
-     * @param inSteps whether to restore 1000 keys at a time, which has no size limit and is not atomic
      */
-    public record RestoreOptions(long version, String path, String undoSnapshot, boolean inSteps) {}
+    public record RestoreOptions(long version, String path, String undoSnapshot) {}
 
     private final VolumeStore store;
     private final VolumeRef volume;
     private final GroupCalls calls;
-    private final PinManager pins;
 
-    VolumeHistory(VolumeStore store, GroupCalls calls, PinManager pins) {
+    VolumeHistory(VolumeStore store, GroupCalls calls) {
         this.store = store;
         this.volume = store.volume();
         this.calls = calls;
-        this.pins = pins;
     }
 
     /** Lists the snapshots, oldest first. */
@@ -176,11 +180,11 @@ public final class VolumeHistory {
     }
 
     /**
-     * Makes a file, a directory or the volume equal to an earlier state. If nothing differs, no undo snapshot is created.
+     * Makes a file, a directory or the volume equal to an earlier state, atomically. If nothing differs, no undo snapshot is created.
+     * Blocks until the restore has ended. One that is too large for one command is carried out by the group, also if this client dies.
      *
-     * @param call without an idempotency key; its deadline applies to each step
-     * @throws MoorageException NOT_FOUND if the state lacks the path; TOO_LARGE if too much differs for an atomic restore; COMPACTED,
-     *     QUOTA_EXCEEDED, LOCKED
+     * @param call without an idempotency key; its deadline applies to each request to the group
+     * @throws MoorageException NOT_FOUND if the state lacks the path; COMPACTED, QUOTA_EXCEEDED, LOCKED
      */
     public RestoreResult restore(RestoreOptions options, CallOptions call) {
         checkNewName(options.undoSnapshot, call);
@@ -193,52 +197,71 @@ public final class VolumeHistory {
                     "path '" + options.path + "' does not exist in that state of volume '" + volume.name()
                             + "'; choose another state, or end the path with '/' if it is a directory");
         }
-        if (!options.inSteps) {
-            return runSteps(options, call);
-        }
-        // Otherwise the state could leave the history window between two steps, with the volume half restored.
-        PinManager.Pinned pinned = pins.pinState(volume, options.version, call);
-        try {
-            return runSteps(options, call);
-        } finally {
-            pinned.release().run();
-        }
-    }
-
-    private RestoreResult runSteps(RestoreOptions options, CallOptions call) {
-        RestoreState.Builder command = RestoreState.newBuilder()
+        RestoreState.Builder atOnce = RestoreState.newBuilder()
                 .setVersion(options.version)
                 .setPath(options.path)
-                .setUndoSnapshot(options.undoSnapshot)
-                .setLimit(options.inSteps ? KEYS_PER_STEP : 0);
-        RestoreResult.Builder total = RestoreResult.newBuilder();
-        do {
-            RestoreResult step = restoreStep(command.build(), total.getUndoSnapshot(), call);
-            total.setAdded(total.getAdded() + step.getAdded())
-                    .setChanged(total.getChanged() + step.getChanged())
-                    .setRemoved(total.getRemoved() + step.getRemoved());
-            if (!step.getUndoSnapshot().isEmpty()) {
-                total.setUndoSnapshot(step.getUndoSnapshot());
-                command.clearUndoSnapshot();
-            }
-            command.setStartAfter(step.getNextStartAfter());
-        } while (!command.getStartAfter().isEmpty());
-        return total.build();
-    }
-
-    /** @param undoSnapshot "" if earlier steps have changed nothing */
-    private RestoreResult restoreStep(RestoreState step, String undoSnapshot, CallOptions call) {
+                .setUndoSnapshot(options.undoSnapshot);
         try {
-            return calls.submit(volume, Command.newBuilder().setRestoreState(step), call)
+            return calls.submit(volume, Command.newBuilder().setRestoreState(atOnce), call)
                     .getRestore();
         } catch (MoorageException e) {
-            if (undoSnapshot.isEmpty()) {
+            if (e.code() != ErrorCode.ERROR_CODE_TOO_LARGE) {
                 throw e;
             }
-            String message = "the restore stopped after key '" + step.getStartAfter() + "': " + e.getMessage()
-                    + ". Repeat it to continue, or restore snapshot '" + undoSnapshot + "' to undo it";
-            throw new MoorageException(e.code(), message, 0, true, e.retryAfter(), e);
         }
+        StartRestore.Builder start = StartRestore.newBuilder()
+                .setVersion(options.version)
+                .setPath(options.path)
+                .setUndoSnapshot(options.undoSnapshot);
+        return awaitRestore(
+                calls.submit(volume, Command.newBuilder().setStartRestore(start), call)
+                        .getVolume()
+                        .getRestore(),
+                call);
+    }
+
+    private RestoreResult awaitRestore(RestoreProgress started, CallOptions call) {
+        RestoreProgress progress = started;
+        while (progress.getPhase() != Phase.PHASE_DONE) {
+            if (progress.getPhase() == Phase.PHASE_FAILED) {
+                throw new MoorageException(
+                        Objects.requireNonNullElse(
+                                ErrorCode.forNumber(progress.getFailureCode()), ErrorCode.ERROR_CODE_INTERNAL),
+                        progress.getFailureMessage());
+            }
+            progress = nextProgress(started, call);
+        }
+        return RestoreResult.newBuilder()
+                .setAdded(progress.getAdded())
+                .setChanged(progress.getChanged())
+                .setRemoved(progress.getRemoved())
+                .setUndoSnapshot(progress.getUndoSnapshot())
+                .build();
+    }
+
+    private RestoreProgress nextProgress(RestoreProgress started, CallOptions call) {
+        List<Volume> found;
+        try {
+            new Backoff(RESTORE_POLL.multipliedBy(2)).pause(RESTORE_POLL.toMillis());
+            found = calls.listVolumes(
+                            volume.group(),
+                            ListVolumesRequest.newBuilder().setId(volume.id()),
+                            call.withConsistency(Consistency.CONSISTENCY_STRONG))
+                    .getVolumesList();
+        } catch (MoorageException e) {
+            throw outcomeUnknown(started, "continues, but its progress cannot be read: " + e.getMessage(), e);
+        }
+        return found.stream()
+                .map(Volume::getRestore)
+                .filter(progress -> progress.getId() == started.getId())
+                .findFirst()
+                .orElseThrow(() -> outcomeUnknown(started, "was followed by another one, or by its deletion", null));
+    }
+
+    private MoorageException outcomeUnknown(RestoreProgress started, String why, Throwable cause) {
+        String message = "the restore of volume '" + volume.name() + "' " + why + ". It takes effect if snapshot '"
+                + started.getUndoSnapshot() + "' appears";
+        return new MoorageException(ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN, message, 0, true, Duration.ZERO, cause);
     }
 
     private ReadHistoryResponse read(ReadHistoryRequest.Builder request, CallOptions call) {

@@ -183,7 +183,7 @@ public record VolumeSpec(
         RestoreSource restoreFrom,
 
         @JsonPropertyDescription(
-                "State of another volume with which this one begins. Both share the bytes of files above 64 KiB, and are independent otherwise. The clone serves requests when it has all entries. If the cluster has data of this volume already, nothing is cloned. Can be removed but not changed.")
+                "State of another volume with which this one begins. Both share the bytes of files above 64 KiB, and are independent otherwise. The clone serves requests at once, while its records are copied. If the cluster has data of this volume already, nothing is cloned. Can be removed but not changed.")
         @ValidationRule(
                 value = ValidationRules.IMMUTABLE,
                 message = "cannot be changed: make a new Volume for another clone")

@@ -45,6 +45,16 @@ public final class Lenders {
     }
 
     private Stream<Volume> of(Volume borrower) {
+        if (!borrower.hasCopying()) {
+            return ofLoans(borrower);
+        }
+        // An unfinished clone also reads extents that it has not borrowed yet.
+        return Stream.concat(
+                        ofLoans(borrower), withLenders(borrower.getCopying().getSourceId()).stream())
+                .distinct();
+    }
+
+    private Stream<Volume> ofLoans(Volume borrower) {
         if (borrower.getBorrowedExtents() > 0 && borrower.getLoansCount() == 0) {
             // It began to borrow before store format 6, so any lender may be one of its own.
             return byId.values().stream()

@@ -68,6 +68,8 @@ final class Housekeeping implements AutoCloseable {
         HistorySweeper history = new HistorySweeper(raft);
         everyMillis(5000, "sweeping history", () -> forEachLedGroup(history::run));
         everyMillis(100, "sweeping the history of released snapshots", () -> forEachLedGroup(history::runIfUrgent));
+        VolumeSteps steps = new VolumeSteps(raft, space, scheduler);
+        everyMillis(100, "continuing clones and restores", () -> forEachLedGroup(steps::run));
         everyMillis(60_000, "comparing states", () -> forEachLedGroup(this::verifyState));
     }
 

@@ -67,7 +67,13 @@ public final class InProcessCluster implements AutoCloseable {
 
     /** Starts nodes named PREFIX0, PREFIX1… without groups, for a test in which the operator creates them. */
     public static InProcessCluster withoutGroups(Path directory, String namePrefix, int nodes) throws Exception {
-        return new InProcessCluster(directory, namePrefix, nodes, Map.of(), null);
+        return withoutGroups(directory, namePrefix, nodes, Map.of());
+    }
+
+    /** @param settings environment variables of all nodes */
+    public static InProcessCluster withoutGroups(
+            Path directory, String namePrefix, int nodes, Map<String, String> settings) throws Exception {
+        return new InProcessCluster(directory, namePrefix, nodes, settings, null);
     }
 
     private InProcessCluster(

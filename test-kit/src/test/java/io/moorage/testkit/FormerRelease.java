@@ -300,7 +300,7 @@ final class FormerRelease implements AutoCloseable {
         VolumeStore files = client.store(TestControlPlane.reference(
                 TestControlPlane.findVolume(client, "v").orElseThrow()));
         long snapshot = files.history().requireSnapshot("s", CALL).pin().getVersion();
-        files.history().restore(new VolumeHistory.RestoreOptions(snapshot, "", "undo", false), CALL);
+        files.history().restore(new VolumeHistory.RestoreOptions(snapshot, "", "undo"), CALL);
         assertThat(TestFiles.get(files, "old/f", CALL)).isEqualTo(content("old/f", 70_001));
         assertThat(files.stat("counter", CALL)).isEmpty();
     }

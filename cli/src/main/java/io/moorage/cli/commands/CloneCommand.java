@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Creates a volume from the present or an earlier state of another one.",
             "",
-            "Both share the bytes of files above 64 KiB, and either can be changed or deleted. The command waits while the clone makes progress."
+            "Both share the bytes of files above 64 KiB, and either can be changed or deleted. The clone can be used at once."
         })
 final class CloneCommand extends CliCommand {
     @Mixin

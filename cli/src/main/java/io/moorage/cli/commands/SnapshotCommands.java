@@ -177,11 +177,6 @@ public final class SnapshotCommands extends CliCommand.Group {
         private String place;
 
         @Option(
-                names = "--in-steps",
-                description = "restore 1000 files at a time: not atomic, but without a limit on their number")
-        private boolean inSteps;
-
-        @Option(
                 names = "--undo-snapshot",
                 paramLabel = "NAME",
                 description = "name for the snapshot of the present state (default: before-restore-TIME)")
@@ -194,15 +189,9 @@ public final class SnapshotCommands extends CliCommand.Group {
             if (new RemoteFiles(api).requireDirectoryOrFile(path)) {
                 path = path.directory();
             }
-            Map<String, Object> body =
-                    new HashMap<>(Map.of("from", path.state(), "path", path.key(), "inSteps", inSteps));
+            Map<String, Object> body = new HashMap<>(Map.of("from", path.state(), "path", path.key()));
             body.put("undoSnapshot", undoSnapshot);
-            JsonNode result;
-            try {
-                result = api.send(post(path.volumeUrl() + "/restore", body));
-            } catch (Failure e) {
-                throw e.problem().equals("too-large") ? e.withMessage(e.getMessage() + " with --in-steps") : e;
-            }
+            JsonNode result = api.send(post(path.volumeUrl() + "/restore", body));
             session.printAnswer(
                     result,
                     result.hasNonNull("undoSnapshot")

@@ -19,13 +19,16 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ContinueClone;
+import io.moorage.protocol.v1.ContinueRestore;
 import io.moorage.protocol.v1.CreateVolume;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.RestoreProgress;
 import io.moorage.protocol.v1.StartClone;
+import io.moorage.protocol.v1.StartRestore;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.io.ByteArrayInputStream;
@@ -156,7 +159,7 @@ final class CloneWorkload implements Workload {
         }
     }
 
-    private void snapshotOrRestore(Modelled volume, Snapshot existing, boolean inSteps) throws IOException {
+    private void snapshotOrRestore(Modelled volume, Snapshot existing, boolean asLarge) throws IOException {
         Snapshot present = new Snapshot("s" + numbers.incrementAndGet(), Map.copyOf(volume.files));
         if (volume.snapshots.size() == MAX_SNAPSHOTS) {
             compare(volume, version(volume, existing), existing.files);
@@ -166,13 +169,52 @@ final class CloneWorkload implements Workload {
             volume.store.history().createSnapshot(present.name, PATIENT_READ);
             volume.snapshots.add(present);
         } else {
+            if (asLarge) {
+                startRestore(volume, existing, present);
+                return;
+            }
             volume.store
                     .history()
-                    .restore(new RestoreOptions(version(volume, existing), "", present.name, inSteps), PATIENT_READ);
+                    .restore(new RestoreOptions(version(volume, existing), "", present.name), PATIENT_READ);
             volume.snapshots.add(present);
             volume.files = new TreeMap<>(existing.files);
             compare(volume, 0, volume.files);
         }
+    }
+
+    /** Leaves the restore to the group. Until it is complete, every listing must have the former state. */
+    private void startRestore(Modelled volume, Snapshot target, Snapshot present) throws IOException {
+        long id = volume.store.volume().id();
+        List<Entry> former = volume.store.list("", "", "", 1000, PATIENT_READ).getEntriesList();
+        StartRestore.Builder start =
+                StartRestore.newBuilder().setVersion(version(volume, target)).setUndoSnapshot(present.name);
+        submit(id, Command.newBuilder().setStartRestore(start));
+        volume.snapshots.add(present);
+        volume.files = new TreeMap<>(target.files);
+        await().atMost(Duration.ofMinutes(2))
+                .pollInterval(Duration.ofMillis(5))
+                .ignoreException(MoorageException.class)
+                .until(() -> {
+                    List<Entry> listed =
+                            volume.store.list("", "", "", 1000, PATIENT_READ).getEntriesList();
+                    RestoreProgress progress = stored().stream()
+                            .filter(each -> each.getId() == id)
+                            .findFirst()
+                            .orElseThrow()
+                            .getRestore();
+                    boolean isDone = progress.getPhase() == RestoreProgress.Phase.PHASE_DONE;
+                    if (!isDone && !listed.equals(former)) {
+                        report(volume.store.volume().name() + " shows " + listed + " during a restore");
+                    }
+                    // Steps of one key leave the volume half restored for longer than those of the group.
+                    submit(
+                            id,
+                            Command.newBuilder()
+                                    .setContinueRestore(
+                                            ContinueRestore.newBuilder().setLimit(1)));
+                    return isDone;
+                });
+        compare(volume, 0, volume.files);
     }
 
     /** @param snapshot null: clones the present state */
@@ -187,6 +229,11 @@ final class CloneWorkload implements Workload {
         add(
                 submit(volume.store.volume().id(), Command.newBuilder().setStartClone(start)),
                 snapshot == null ? volume.files : snapshot.files);
+        // This read usually comes before the group has copied the records.
+        Modelled clone = volumes.get(volumes.size() - 1);
+        if (!clone.isUnfinished) {
+            compare(clone, 0, clone.files);
+        }
     }
 
     private void continueClone(Modelled volume, int limit) throws IOException {

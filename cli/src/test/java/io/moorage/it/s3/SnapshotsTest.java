@@ -29,8 +29,11 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -168,17 +171,31 @@ class SnapshotsTest {
     }
 
     @Test
-    void restoreInStepsHasOneUndoSnapshot() {
+    void restoreOfMoreKeysThanOneCommandHoldsIsAtomic() {
         put("many/0", "x");
         Precondition always = Precondition.getDefaultInstance();
         for (int i = 1; i <= 11; i++) {
             store.copy("many/", "half/", always, always, "", null, CallOptions.DEFAULT);
             store.rename("half/", "many/" + i + "/", always, always, CallOptions.DEFAULT);
         }
-        assertThat(moorage(0, "snapshot restore $V@s --in-steps --undo-snapshot undo"))
-                .contains("2049 removed");
+        for (int i = 10; i < 22; i++) {
+            store.copy("many/", "more/" + i + "/", always, always, "", null, CallOptions.DEFAULT);
+        }
+        CompletableFuture<String> restore =
+                CompletableFuture.supplyAsync(() -> moorage(0, "snapshot restore $V@s --undo-snapshot undo"));
+        Set<List<String>> seen = new HashSet<>();
+        await().atMost(Duration.ofMinutes(2))
+                .pollInterval(Duration.ofMillis(10))
+                .until(() -> {
+                    boolean isDone = restore.isDone();
+                    seen.add(store.list("", "/", "", 10, CallOptions.DEFAULT).getCommonPrefixesList());
+                    return isDone;
+                });
+
+        assertThat(restore.join()).contains("26625 removed");
+        assertThat(seen).containsExactlyInAnyOrder(List.of("docs/", "many/", "more/"), List.of("docs/"));
         assertThat(moorage(0, "diff $V@s")).isEmpty();
-        assertThat(moorage(0, "diff $V@undo").lines()).hasSize(2051);
+        assertThat(moorage(0, "cat $V@undo:more/21/0")).isEqualTo("x");
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.moorage.operator.tiering.TierPolicies;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.RestoreProgress.Phase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -82,12 +83,19 @@ record VolumeAssessment(
                 Optional.of(group),
                 Optional.of(volume),
                 notReady.isEmpty(),
-                notReady.orElse(new Explanation(
-                        "Available",
-                        volume.getReplication().getFence() == 0 ? "it serves reads and writes" : "it serves reads")),
+                notReady.orElse(new Explanation("Available", describeService(volume))),
                 progressing,
                 degraded(resource, cluster, group, volume),
                 progressing.isPresent() || notReady.isPresent() ? NextRound.AFTER_BACK_OFF : NextRound.ROUTINE);
+    }
+
+    private static String describeService(io.moorage.protocol.v1.Volume volume) {
+        Phase restore = volume.getRestore().getPhase();
+        if (restore == Phase.PHASE_CHECKING || restore == Phase.PHASE_WRITING) {
+            return "it serves reads; writes wait until it is restored to an earlier state";
+        }
+        return (volume.getReplication().getFence() == 0 ? "it serves reads and writes" : "it serves reads")
+                + (volume.hasCopying() ? ", while the records of its source are copied" : "");
     }
 
     /** Adds a difference from the spec, unless there is a problem with the replicas, which matters more. */

@@ -22,7 +22,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** One round of filling a volume from {@code spec.cloneFrom}. The storage nodes keep the progress, so another operator can continue. */
+/**
+ * One round of creating a volume from {@code spec.cloneFrom}. Since store format 8 that is one command, and the group does the rest. In an older
+ * format this class has to fill the clone; the storage nodes keep the progress, so another operator can continue.
+ */
 final class VolumeCloning {
     /** Reason of the condition Ready while a clone cannot begin or continue. */
     static final String BLOCKED = "CloneBlocked";
@@ -43,9 +46,9 @@ final class VolumeCloning {
     }
 
     /**
-     * Starts the clone if it does not exist, and copies entries for up to 2 s.
+     * Starts the clone if it does not exist, and copies entries for up to 2 s if it is not usable without them.
      *
-     * @param whenComplete assesses the volume once it has all entries
+     * @param whenComplete assesses the volume once it is usable
      */
     VolumeAssessment step(VolumeSpec desired, Function<Volume, VolumeAssessment> whenComplete) {
         Optional<String> uid = Optional.of(resource.getMetadata().getUid());
@@ -107,8 +110,13 @@ final class VolumeCloning {
         if (from.at() != null) {
             checkIsPast(from.at());
         }
-        return operations.startClone(
+        Volume clone = operations.startClone(
                 new VolumeRef(from.volume(), group.id(), source.getId(), Consistency.CONSISTENCY_STRONG), from, spec);
+        if (clone.hasCopying()) {
+            events.normal(
+                    resource, "Cloned", "cloned version " + clone.getCopying().getVersion() + " of " + from.volume());
+        }
+        return clone;
     }
 
     private static void checkIsPast(String at) {

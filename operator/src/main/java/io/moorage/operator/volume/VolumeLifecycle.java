@@ -129,7 +129,7 @@ final class VolumeLifecycle {
         }
     }
 
-    /** The status names no volume until the clone is complete, so that API servers do not use it before. */
+    /** The status names no volume until the clone is usable, so that API servers do not use it before. */
     private VolumeAssessment cloneInto(Volume resource, StorageCluster cluster, GroupVolumes group) {
         catalogs.deletions().readLock().lock();
         try {

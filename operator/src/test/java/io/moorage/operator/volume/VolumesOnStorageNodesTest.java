@@ -38,11 +38,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the volume and snapshot reconcilers against real storage nodes. */
@@ -50,6 +53,8 @@ class VolumesOnStorageNodesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     /** Enough to see that volumes share their queries. To measure the time, set -Dmoorage.many.volumes=500. */
     private static final int MANY = Integer.getInteger("moorage.many.volumes", 100);
+
+    private static final String FORMAT_7 = "store-format-7";
 
     @TempDir
     Path directory;
@@ -61,8 +66,12 @@ class VolumesOnStorageNodesTest {
     private volatile Duration ahead = Duration.ZERO;
 
     @BeforeEach
-    void start() throws Exception {
-        nodes = InProcessCluster.withoutGroups(directory, "c-node-", 3);
+    void start(TestInfo test) throws Exception {
+        nodes = InProcessCluster.withoutGroups(
+                directory,
+                "c-node-",
+                3,
+                test.getTags().contains(FORMAT_7) ? Map.of("MOORAGE_STORAGE_MAX_FORMAT", "7") : Map.of());
         TestControlPlane.createGroups(nodes.client());
         catalogs = new VolumeCatalogs(
                 cluster -> new GrpcVolumeOperations(clusters.get(cluster, kubernetes.client())),
@@ -184,6 +193,26 @@ class VolumesOnStorageNodesTest {
     }
 
     @Test
+    void cloneBeginsWhenItFitsAndIsCompletedByItsGroup() throws Exception {
+        create("v", spec -> {});
+        awaitReady("v");
+        put("v", "a", 100_000);
+        put("v", "b", 100);
+        create("copy", spec -> spec.cloneFrom(new CloneSource("v", null, null)).maxEntries(1L));
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(String.valueOf(get("copy").getStatus()))
+                        .contains("CloneBlocked", "raise quota.entries", "volumeId=null"));
+        delete("copy");
+        create("copy", spec -> spec.cloneFrom(new CloneSource("v", null, null)).maxEntries(2L));
+        awaitReady("copy");
+        assertThat(get("copy").getStatus().logicalBytes()).isEqualTo(100_100);
+        await().atMost(PATIENCE)
+                .until(() -> nodes.client().volumes(ref("copy").group(), CallOptions.DEFAULT).stream()
+                        .anyMatch(volume -> !volume.hasCopying() && volume.getBorrowedExtents() == 1));
+    }
+
+    @Test
+    @Tag(FORMAT_7)
     void cloneWaitsForItsQuotaAndOutlivesItsSource() throws Exception {
         create("v", spec -> spec.deletionPolicy(DeletionPolicy.DELETE));
         awaitReady("v");

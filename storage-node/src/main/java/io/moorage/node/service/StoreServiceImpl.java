@@ -116,6 +116,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                     ErrorCode.ERROR_CODE_UNAVAILABLE,
                     "it is encrypted now, and stores nothing for other volumes; repeat the upload");
         }
+        checkNotRestoring(group, request.getCommand());
         // Only the leader checks its disk: other members answer NOT_LEADER.
         if (takesSpace(request.getCommand()) && raft.isLeader(group)) {
             if (bringsData(request.getCommand())) {
@@ -130,12 +131,24 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                         .setSubmit(SubmitResponse.newBuilder().setResult(result)));
     }
 
+    /** Clients repeat a command that is refused here until their deadline, so a short restore only delays them. */
+    private void checkNotRestoring(UUID group, Command command) {
+        try {
+            raft.replica(group).store().checkNotRestoring(command);
+        } catch (Refusal refusal) {
+            if (raft.isLeader(group)) {
+                // With UNAVAILABLE, clients would look for another leader.
+                throw CallException.slowDown(refusal.getMessage(), 200);
+            }
+        }
+    }
+
     /** Whether a command needs space. Deletes must work on a full disk. */
     private static boolean takesSpace(Command command) {
         return switch (command.getOperationCase()) {
             case PUT, APPEND, COPY, MAKE_DIRECTORY, CREATE_VOLUME, COMPOSE, SET_ATTRIBUTES, HOLD_EXTENTS, MOVE_TREE ->
                 true;
-            case COPY_AS_OF, RESTORE_STATE, START_CLONE, CONTINUE_CLONE -> true;
+            case COPY_AS_OF, RESTORE_STATE, START_RESTORE, START_CLONE, CONTINUE_CLONE -> true;
             case TRANSACT -> takesSpace(command.getTransact());
             default -> false;
         };

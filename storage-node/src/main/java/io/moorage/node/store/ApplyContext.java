@@ -1,6 +1,7 @@
 package io.moorage.node.store;
 
 import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.Transaction;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
@@ -50,6 +51,7 @@ final class ApplyContext {
     final ChangeFeedWriter changeFeed;
     final ExtentOutbox outbox;
     final HistoryWindow historyWindow;
+    final CloneOperations clones;
     private final HeldExtents heldExtents;
     private final CurrentEntries entries;
     private final EntryOperations entryOperations;
@@ -59,7 +61,7 @@ final class ApplyContext {
     private final VersionOperations versions;
     private final PinOperations pins;
     private final RestoreOperation restore;
-    private final CloneOperations clones;
+    private final LargeRestore largeRestore;
     private final TransactOperations transactions;
 
     ApplyContext(Transaction transaction, Volumes volumes, Leases leases, long timeMs, long leaseMs, int format) {
@@ -81,6 +83,7 @@ final class ApplyContext {
         this.compose = new ComposeOperation(this, entries);
         this.pins = new PinOperations(this, entries, versions);
         this.restore = new RestoreOperation(this, entries, pins);
+        this.largeRestore = new LargeRestore(this, restore, pins);
         this.clones = new CloneOperations(this, entries, pins);
         this.transactions = new TransactOperations(this, entries);
     }
@@ -89,6 +92,7 @@ final class ApplyContext {
     Result.Builder apply(Command command) {
         hidden = command.getHidden();
         CommandValidator.check(command);
+        largeRestore.checkAllowed(command);
         Result.Builder result = Result.newBuilder();
         switch (command.getOperationCase()) {
             case PUT -> result.setChange(entryOperations.put(volume(command), command.getPut()));
@@ -104,6 +108,9 @@ final class ApplyContext {
             case COPY -> result.setTree(trees.copy(volume(command), command.getCopy()));
             case COPY_AS_OF -> result.setTree(trees.copyAsOf(volume(command), command.getCopyAsOf()));
             case RESTORE_STATE -> result.setRestore(restore.restore(volume(command), command.getRestoreState()));
+            case START_RESTORE -> result.setVolume(largeRestore.start(volume(command), command.getStartRestore()));
+            case CONTINUE_RESTORE ->
+                result.setVolume(largeRestore.step(undeleted(command), command.getContinueRestore()));
             case COMPOSE -> result.setChange(compose.compose(volume(command), command.getCompose()));
             case SET_ATTRIBUTES ->
                 result.setChange(versions.setAttributes(volume(command), command.getSetAttributes()));
@@ -133,7 +140,7 @@ final class ApplyContext {
             case CONTINUE_CLONE -> result.setVolume(clones.copyNext(undeleted(command), command.getContinueClone()));
             case CREATE_PIN -> result.setPin(pins.create(volume(command), command.getCreatePin()));
             case RENEW_PIN -> result.setPin(pins.renew(volume(command), command.getRenewPin()));
-            case RELEASE_PIN -> result.setPin(pins.release(volume(command), command.getReleasePin()));
+            case RELEASE_PIN -> result.setPin(pins.releaseForClient(volume(command), command.getReleasePin()));
             case SET_REPLICATION ->
                 result.setVolume(ReplicationOperations.set(
                         this, pins, volume(command), command.getSetReplication().getState()));
@@ -263,9 +270,33 @@ final class ApplyContext {
         return volumes.requireUndeleted(command.getVolumeId());
     }
 
+    /** Returns the version of the state that clients see now. */
+    long presentState(VolumeState volume) {
+        return volume.isHalfRestored() ? volume.restore.getFormerVersion() : version;
+    }
+
+    /** Returns the records of a volume as clients see them: those of the transaction, unless they need an {@link EntryOverlay}. */
+    KeyValueReader reader(long volume) {
+        return reader(volumes.byId(volume), Long.MAX_VALUE);
+    }
+
+    /** Like {@link #reader(long)}, for walks before the first change. Its cursors refuse to occupy the apply thread for long. */
+    KeyValueReader boundedReader(VolumeState volume) {
+        return reader(volume, EntryOverlay.MAX_SKIPPED_KEYS);
+    }
+
+    private KeyValueReader reader(VolumeState volume, long maxSkippedKeys) {
+        if (volume.isUsableClone) {
+            return EntryOverlay.ofClone(transaction, volume.id, volume.cloning, maxSkippedKeys);
+        }
+        return volume.isHalfRestored()
+                ? EntryOverlay.ofRestore(transaction, volume.id, volume.restore, maxSkippedKeys)
+                : transaction;
+    }
+
     /** Returns the current entry under a key, or null if there is none. */
     Entry currentEntry(long volume, byte[] key) {
-        byte[] value = transaction.get(Family.HEAD, Keys.entry(volume, key));
+        byte[] value = reader(volume).get(Family.HEAD, Keys.entry(volume, key));
         return value == null ? null : parseEntry(value);
     }
 

@@ -180,6 +180,15 @@ final class BorrowedExtents {
         return loan == null ? null : loan.lender();
     }
 
+    /** Returns the record that borrowing an extent from a volume would write, or null if that volume does not refer to it. */
+    static byte[] futureLoan(KeyValueReader reader, long from, long high, long low) {
+        byte[] loan = reader.get(Family.REFS, Keys.extent(Keys.borrower(from), high, low));
+        if (loan != null || reader.get(Family.REFS, Keys.extent(from, high, low)) == null) {
+            return loan;
+        }
+        return new Loan(1, from).toBytes();
+    }
+
     private static Loan find(KeyValueReader reader, long borrower, Extent extent) {
         byte[] value = reader.get(Family.REFS, key(borrower, extent));
         return value == null ? null : Loan.parse(value);

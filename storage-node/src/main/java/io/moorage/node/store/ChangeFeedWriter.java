@@ -131,6 +131,10 @@ final class ChangeFeedWriter {
      */
     void record(VolumeState volume, byte[] key, Entry old, Entry now, Cause cause) {
         volume.dirty = true;
+        if (volume.isHalfRestored()) {
+            // The last step of the restore deletes the feed.
+            return;
+        }
         if (volume.spec.getChanges().getOff()) {
             deleteAll(volume, context.version);
             return;
@@ -172,6 +176,11 @@ final class ChangeFeedWriter {
         // An inline extent's id begins with the version that wrote it. Any later change may have written a chunk again.
         long lastWritten = ExtentForms.isChunk(extent) && feed.count > 0 ? context.version : extent.getIdHigh();
         if (extent.getNotInFeed() || lastWritten <= feed.valueHorizon) {
+            return false;
+        }
+        if (volume.cloning != null && extent.getIdHigh() < volume.id) {
+            // It came from the source. Entries that are not copied yet may share it, and would count these bytes as
+            // referenced.
             return false;
         }
         ReleasedValues values = released.computeIfAbsent(volume.id, id -> new ReleasedValues());

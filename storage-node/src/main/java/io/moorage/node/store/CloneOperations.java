@@ -1,6 +1,7 @@
 package io.moorage.node.store;
 
 import com.google.protobuf.ByteString;
+import io.moorage.node.kv.Family;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CloneProgress;
@@ -8,17 +9,30 @@ import io.moorage.protocol.v1.ContinueClone;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.Pin;
+import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.StartClone;
+import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Clones a state of a volume into a new volume of the same group (decision 41).
  *
- * <p>{@link #start} creates the clone and pins the state. {@link #copyNext} copies its entries in portions, and releases the pin with the
- * last one. Until then the clone is <em>unfinished</em>: it can be configured and deleted, but its entries cannot be read or written.
- * Afterwards it is an ordinary volume with {@link BorrowedExtents}.
+ * <p>{@link #start} creates the clone and pins the state. {@link #copyNext} copies its entries in key order and in portions, and releases the
+ * pin with the last one. Until then the clone is <em>unfinished</em>. Afterwards it is an ordinary volume with {@link BorrowedExtents}.
+ *
+ * <p>An unfinished clone is usable (decision 49), unless it began before store format 8. Each key is in one of three states:
+ *
+ * <ul>
+ *   <li><em>Copied</em>: it is before the {@code next_key} of the progress. The clone's records say everything about it.
+ *   <li><em>Taken</em>: a command has changed the key or shared its extents, and has called {@link #take} first. That copies the entry and
+ *       its references, so that history, versions and counters need no special case. Inline bytes follow when the copy passes the key.
+ *   <li>Otherwise the clone has nothing of it, and an {@link EntryOverlay} shows the source's entry.
+ * </ul>
  *
  * <p>Entries keep their versions, times, metadata and attributes, and lose their locks. Noncurrent versions and hidden keys are not
  * copied. Neither are keys with a lease, which would never end in the clone.
@@ -38,8 +52,8 @@ final class CloneOperations {
         }
     }
 
-    /** @param next null if this is the last portion */
-    private record Portion(List<EntryPart> parts, CloneProgress next) {}
+    /** @param nextKey null if this is the last portion */
+    private record Portion(List<EntryPart> parts, byte[] nextKey, int nextExtent) {}
 
     CloneOperations(ApplyContext context, CurrentEntries entries, PinOperations pins) {
         this.context = context;
@@ -48,6 +62,7 @@ final class CloneOperations {
     }
 
     Volume start(VolumeState source, StartClone start) {
+        Volumes.checkCopied(source);
         if (start.getVersion() != 0) {
             context.requireEarlierState(source, start.getVersion());
         }
@@ -58,16 +73,60 @@ final class CloneOperations {
                             + " volumes from which it descends, and a clone may have at most " + StoreLimits.MAX_LENDERS
                             + "; copy its files into a new volume instead");
         }
-        CloneProgress progress = CloneProgress.newBuilder()
+        CloneProgress.Builder progress = CloneProgress.newBuilder()
                 .setSourceId(source.id)
                 .setVersion(
                         start.getVersion() == 0
                                 ? ReplicationOperations.consistentVersion(context, source)
-                                : start.getVersion())
-                .build();
-        VolumeState clone = context.volumes.create(context, start.getSpec(), progress);
+                                : start.getVersion());
+        if (context.format() >= 8) {
+            estimateUsage(source, progress);
+            new VolumeState(Volume.newBuilder().setSpec(start.getSpec()).build())
+                    .checkQuota(progress.getEntriesLeft(), progress.getBytesLeft());
+            progress.setVersioned(start.getSpec().getVersioning() == VersioningState.VERSIONING_STATE_ENABLED);
+        }
+        VolumeState clone = context.volumes.create(context, start.getSpec(), progress.build());
         pins.pinSourceOf(clone);
+        if (clone.isUsableClone) {
+            clone.entries = progress.getEntriesLeft();
+            clone.logicalBytes = progress.getBytesLeft();
+            beginFeed(clone);
+        }
         return clone.toProto();
+    }
+
+    /** Only snapshots record their usage. For a moment of the history window, the present usage stands in. */
+    private static void estimateUsage(VolumeState source, CloneProgress.Builder progress) {
+        Optional<Pin> snapshot = source.pins.values().stream()
+                .filter(pin -> pin.getKind() == PinKind.PIN_KIND_SNAPSHOT && pin.getVersion() == progress.getVersion())
+                .findFirst();
+        progress.setEntriesLeft(Math.max(1, snapshot.map(Pin::getEntries).orElse(source.entriesForClients())))
+                .setBytesLeft(snapshot.map(Pin::getLogicalBytes).orElse(source.bytesForClients()));
+    }
+
+    /** The feed lacks the cloned entries. Its horizon tells followers to list them first. */
+    private void beginFeed(VolumeState clone) {
+        context.changeFeed.deleteAll(clone, context.version);
+    }
+
+    /** Copies the entry of a key from the source, unless the clone has it already. Does nothing in other volumes, and cannot fail. */
+    void take(VolumeState volume, byte[] key) {
+        if (!volume.isUsableClone) {
+            return;
+        }
+        CloneProgress progress = volume.cloning;
+        Entry entry = EntryOverlay.ofClone(context.transaction, volume.id, progress, Long.MAX_VALUE)
+                .inherited(key);
+        if (entry == null) {
+            return;
+        }
+        VolumeState source = context.volumes.requireAny(progress.getSourceId());
+        int referenced = Arrays.equals(key, progress.getNextKey().toByteArray()) ? progress.getNextExtent() : 0;
+        for (Extent extent : entry.getExtentsList().subList(referenced, entry.getExtentsCount())) {
+            entries.references().addCloned(volume, source, extent);
+        }
+        add(volume, key, entry);
+        context.transaction.put(Family.HEAD, Keys.taken(volume.id, key), new byte[0]);
     }
 
     Volume copyNext(VolumeState clone, ContinueClone step) {
@@ -77,33 +136,88 @@ final class CloneOperations {
         VolumeState source = context.volumes.requireAny(clone.cloning.getSourceId());
         context.requireEarlierState(source, clone.cloning.getVersion());
         Portion portion = nextPortion(clone.cloning, step.getLimit());
-        clone.checkQuota(
-                portion.parts.size(),
-                portion.parts.stream().mapToLong(part -> part.entry.getSize()).sum());
-
-        for (EntryPart part : portion.parts) {
-            for (Extent extent : part.entry.getExtentsList().subList(part.fromExtent, part.toExtent)) {
-                entries.references().addCloned(clone, source, extent);
-            }
-            if (part.isLast()) {
-                entries.addCloned(clone, part.key, part.entry);
-            }
+        if (!clone.isUsableClone) {
+            clone.checkQuota(
+                    portion.parts.size(),
+                    portion.parts.stream()
+                            .mapToLong(part -> part.entry.getSize())
+                            .sum());
         }
-        if (portion.next == null) {
+        portion.parts.forEach(part -> copy(clone, source, part));
+        if (portion.nextKey == null) {
             finish(clone);
         } else {
-            clone.cloning = portion.next;
+            clone.cloning = clone.cloning.toBuilder()
+                    .setNextKey(ByteString.copyFrom(portion.nextKey))
+                    .setNextExtent(portion.nextExtent)
+                    .build();
         }
         clone.dirty = true;
         return clone.toProto();
     }
 
+    private void copy(VolumeState clone, VolumeState source, EntryPart part) {
+        byte[] mark = Keys.taken(clone.id, part.key);
+        boolean isTaken = context.transaction.get(Family.HEAD, mark) != null;
+        for (Extent extent : part.entry.getExtentsList().subList(part.fromExtent, part.toExtent)) {
+            if (!isTaken) {
+                entries.references().addCloned(clone, source, extent);
+            }
+            if (extent.getInline()) {
+                entries.references().copyInline(clone, source, extent);
+            }
+        }
+        if (part.isLast() && isTaken) {
+            context.transaction.delete(Family.HEAD, mark);
+        } else if (part.isLast()) {
+            boolean versioned = clone.isUsableClone
+                    ? clone.cloning.getVersioned()
+                    : clone.versioning(part.key, context.format()) == VersioningState.VERSIONING_STATE_ENABLED;
+            add(clone, part.key, cloned(part.entry, versioned));
+        }
+    }
+
+    /** Returns what an entry of the source is in a clone. */
+    static Entry cloned(Entry original, boolean versioned) {
+        return original.toBuilder()
+                .setVersioned(versioned)
+                .clearCurrentSince()
+                .clearLock()
+                .build();
+    }
+
+    /** Writes no change record and no history, because the entry has been in the clone from its start. */
+    private void add(VolumeState clone, byte[] key, Entry entry) {
+        entries.put(clone, key, entry);
+        if (clone.isUsableClone) {
+            reduceEstimate(
+                    clone,
+                    Math.min(1, clone.cloning.getEntriesLeft() - 1),
+                    Math.min(entry.getSize(), clone.cloning.getBytesLeft()));
+        }
+    }
+
+    private static void reduceEstimate(VolumeState clone, long entries, long bytes) {
+        clone.entries -= entries;
+        clone.logicalBytes -= bytes;
+        clone.cloning = clone.cloning.toBuilder()
+                .setEntriesLeft(clone.cloning.getEntriesLeft() - entries)
+                .setBytesLeft(clone.cloning.getBytesLeft() - bytes)
+                .build();
+    }
+
     private void finish(VolumeState clone) {
         pins.releaseSourceOf(clone);
+        reduceEstimate(clone, clone.cloning.getEntriesLeft(), clone.cloning.getBytesLeft());
         clone.cloning = null;
-        context.historyWindow.applySpec(clone);
-        // The feed lacks the copied entries. Its horizon tells followers to list them first.
-        context.changeFeed.deleteAll(clone, context.version);
+        if (clone.isUsableClone) {
+            // Its key may have changed before it borrowed from them.
+            context.volumes.rekeyDeletedLenders(context, clone);
+        } else {
+            context.historyWindow.applySpec(clone);
+            beginFeed(clone);
+        }
+        clone.isUsableClone = false;
     }
 
     private Portion nextPortion(CloneProgress progress, int limit) {
@@ -120,7 +234,7 @@ final class CloneOperations {
                 byte[] key = Keys.keyBytesOfEntry(step.record());
                 Entry entry = step.entry();
                 if (work >= limit || bytes >= MAX_PORTION_BYTES) {
-                    return new Portion(parts, continueAt(progress, key, 0));
+                    return new Portion(parts, key, 0);
                 }
                 if (entry == null || entry.getLeaseId() != 0) {
                     continue;
@@ -133,19 +247,12 @@ final class CloneOperations {
                 }
                 parts.add(new EntryPart(key, entry, from, to));
                 if (to < entry.getExtentsCount()) {
-                    return new Portion(parts, continueAt(progress, key, to));
+                    return new Portion(parts, key, to);
                 }
                 bytes += key.length + entry.getSerializedSize();
                 from = 0;
             }
         }
-        return new Portion(parts, null);
-    }
-
-    private static CloneProgress continueAt(CloneProgress progress, byte[] key, int extent) {
-        return progress.toBuilder()
-                .setNextKey(ByteString.copyFrom(key))
-                .setNextExtent(extent)
-                .build();
+        return new Portion(parts, null, 0);
     }
 }

@@ -70,6 +70,12 @@ final class CurrentEntries {
         return references;
     }
 
+    /** Adds a reference to each extent of an entry that is made from the one under a key. */
+    void shareExtents(VolumeState volume, byte[] original, Entry entry) {
+        context.clones.take(volume, original);
+        references.addAll(volume, entry);
+    }
+
     NoncurrentVersions noncurrent() {
         return noncurrent;
     }
@@ -128,6 +134,7 @@ final class CurrentEntries {
     }
 
     private Entry store(VolumeState volume, byte[] key, Entry old, Entry now) {
+        context.clones.take(volume, key);
         VersioningState state = volume.versioning(key, context.format());
         if (old != null) {
             retire(volume, key, old, VolumeState.keeps(state, old));
@@ -182,6 +189,7 @@ final class CurrentEntries {
      * its own. Writes no change record.
      */
     Entry rewrite(VolumeState volume, byte[] key, Entry old, Entry now) {
+        context.clones.take(volume, key);
         Entry stored = now;
         if (volume.isPinned(currentSince(old), context.version, context.leaseMs)) {
             references.addAll(volume, old);
@@ -199,6 +207,7 @@ final class CurrentEntries {
      * @return the current entry after that, or null
      */
     Entry removeCurrent(VolumeState volume, byte[] key, Entry old) {
+        context.clones.take(volume, key);
         retire(volume, key, old, false);
         context.transaction.delete(Family.HEAD, Keys.entry(volume.id, key));
         Entry now = promoteNewest(volume, key);
@@ -235,19 +244,6 @@ final class CurrentEntries {
                 .build();
         put(volume, key, stored);
         publish(volume, key, null, stored, Cause.PUT);
-    }
-
-    /** Stores an entry in an unfinished clone, which has no pins, leases or followers of its change feed yet. */
-    void addCloned(VolumeState clone, byte[] key, Entry original) {
-        boolean versioned = clone.versioning(key, context.format()) == VersioningState.VERSIONING_STATE_ENABLED;
-        put(
-                clone,
-                key,
-                original.toBuilder()
-                        .setVersioned(versioned)
-                        .clearCurrentSince()
-                        .clearLock()
-                        .build());
     }
 
     /** Deletes the hidden entry of a part, which is never versioned. The caller takes over its references to extents. */
@@ -296,7 +292,8 @@ final class CurrentEntries {
         return promoted;
     }
 
-    private void put(VolumeState volume, byte[] key, Entry entry) {
+    /** Writes and counts the record of a current entry, and nothing else. */
+    void put(VolumeState volume, byte[] key, Entry entry) {
         context.transaction.put(Family.HEAD, Keys.entry(volume.id, key), entry.toByteArray());
         count(volume, key, 1, entry.getSize());
     }

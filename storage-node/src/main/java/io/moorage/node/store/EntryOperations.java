@@ -95,7 +95,7 @@ final class EntryOperations {
         } else {
             entry = old.toBuilder().clearLock();
             clearDigests(entry);
-            entries.references().addAll(volume, old);
+            entries.shareExtents(volume, key, old);
             if (!coalesce(volume, entry, append.getContent())) {
                 addContent(volume, append.getContent(), true, entry);
             }
@@ -198,7 +198,7 @@ final class EntryOperations {
         Entry old = context.currentEntry(volume.id, key);
         Preconditions.check(remove.getPrecondition(), remove.getKey(), old);
         byte[] from = Keys.entry(volume.id, key);
-        try (Cursor cursor = context.transaction.range(Family.HEAD, from, Keys.after(from))) {
+        try (Cursor cursor = context.boundedReader(volume).range(Family.HEAD, from, Keys.after(from))) {
             if (old != null && cursor.valid()) {
                 cursor.next();
             }

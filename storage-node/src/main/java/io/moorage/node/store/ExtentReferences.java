@@ -177,8 +177,8 @@ final class ExtentReferences {
     }
 
     /**
-     * Gives an unfinished clone a reference to an extent of its source. An inline extent is copied and keeps its id, so that entries which
-     * share it in the source share it in the clone too.
+     * Gives an unfinished clone a reference to an extent of its source. An inline extent keeps its id, so that entries which share it in the
+     * source share it in the clone too. Its record in DATA is empty until {@link #copyInline}.
      */
     void addCloned(VolumeState clone, VolumeState source, Extent extent) {
         if (!extent.getInline()) {
@@ -189,9 +189,18 @@ final class ExtentReferences {
         if (source.sharedInline > 0 && context.transaction.get(Family.DATA, key) != null) {
             add(clone, extent);
         } else {
-            context.transaction.put(Family.DATA, key, storedInline(source.id, extent));
+            context.transaction.put(Family.DATA, key, new byte[0]);
             clone.storedBytes += extent.getStoredLength();
             clone.dirty = true;
+        }
+    }
+
+    /** Copies the bytes of an inline extent from the source, if the clone refers to it and lacks them. */
+    void copyInline(VolumeState clone, VolumeState source, Extent extent) {
+        byte[] key = Keys.extent(clone.id, extent.getIdHigh(), extent.getIdLow());
+        byte[] present = context.transaction.get(Family.DATA, key);
+        if (present != null && present.length == 0) {
+            context.transaction.put(Family.DATA, key, storedInline(source.id, extent));
         }
     }
 
@@ -201,8 +210,9 @@ final class ExtentReferences {
     }
 
     private byte[] storedInline(long volume, Extent extent) {
-        byte[] bytes = context.transaction.get(Family.DATA, Keys.extent(volume, extent.getIdHigh(), extent.getIdLow()));
-        Invariant.check(bytes != null, "inline extent %016x has no bytes", extent.getIdHigh());
+        byte[] bytes =
+                context.reader(volume).get(Family.DATA, Keys.extent(volume, extent.getIdHigh(), extent.getIdLow()));
+        Invariant.check(bytes != null && bytes.length > 0, "inline extent %016x has no bytes", extent.getIdHigh());
         return bytes;
     }
 

@@ -68,7 +68,7 @@ public final class GroupStore implements AutoCloseable {
     /** State hash by log index, oldest first. */
     private final Map<Long, Long> recentHashes = new LinkedHashMap<>();
 
-    private Volumes volumes;
+    private volatile Volumes volumes;
     private Sessions sessions;
     private Leases leases;
     private volatile long nextLeaseEndMs;
@@ -271,6 +271,29 @@ public final class GroupStore implements AutoCloseable {
     /** Returns the lease time at which the next lease ends, or {@link #NO_LEASES}. */
     public long nextLeaseEndMs() {
         return nextLeaseEndMs;
+    }
+
+    /** Returns the ids of the clones for which the leader has to propose {@code ContinueClone}. */
+    public List<Long> copyingVolumes() {
+        return List.copyOf(volumes.copying);
+    }
+
+    /** Returns the ids of the volumes for which the leader has to propose {@code ContinueRestore}. */
+    public List<Long> restoringVolumes() {
+        return List.copyOf(volumes.restoring.keySet());
+    }
+
+    /**
+     * Refuses a command that has to wait for a restore. If it went into the log, its refusal would be kept as the result of all its retries.
+     *
+     * @throws Refusal UNAVAILABLE
+     */
+    public void checkNotRestoring(Command command) {
+        String name = volumes.restoring.get(command.getVolumeId());
+        // A repeated StartRestore must get the result of its first attempt.
+        if (name != null && LargeRestore.mustWait(command) && !command.hasStartRestore()) {
+            throw LargeRestore.running(name);
+        }
     }
 
     /** Opens a consistent snapshot for reading. Close it. */

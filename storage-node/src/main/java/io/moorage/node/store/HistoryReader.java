@@ -59,8 +59,13 @@ public final class HistoryReader {
         return result.build();
     }
 
-    private static long state(long version) {
-        return version == 0 ? StateComparison.PRESENT : version;
+    private long state(long version) {
+        if (version != 0) {
+            return version;
+        }
+        return LargeRestore.isWriting(volume.getRestore())
+                ? volume.getRestore().getFormerVersion()
+                : StateComparison.PRESENT;
     }
 
     private static Difference.Builder describe(DifferingKey each) {

@@ -27,7 +27,7 @@ final class HistoryWindow {
 
     /** Opens or closes the window according to the volume's spec. A new window begins with the present state. */
     void applySpec(VolumeState volume) {
-        if (context.format() < 5 || volume.spec.getHistoryWindowMs() <= 0 || volume.cloning != null) {
+        if (context.format() < 5 || volume.spec.getHistoryWindowMs() <= 0 || volume.isUnusableClone()) {
             close(volume);
         } else if (volume.horizon == null) {
             volume.horizon = now();
@@ -45,9 +45,9 @@ final class HistoryWindow {
         }
     }
 
-    /** Records that the present command changes the volume. */
+    /** Records that the present command changes the volume. A {@link LargeRestore} changes it with its last step. */
     void markChange(VolumeState volume) {
-        if (volume.horizon != null) {
+        if (volume.horizon != null && !volume.isHalfRestored()) {
             byte[] mark = now().toByteArray();
             context.transaction.put(Family.META, Keys.timeMark(volume.id, context.timeMs), mark);
             context.transaction.put(Family.META, Keys.leaseMark(volume.id, context.leaseMs), mark);

@@ -223,6 +223,18 @@ final class Keys {
                 .array();
     }
 
+    /**
+     * Says that an unfinished clone has taken a key over from its source. It is in HEAD, whose keys are encrypted, and sorts before the hidden
+     * entries. No key or prefix of a client has a zero byte.
+     */
+    static byte[] taken(long volume, byte[] key) {
+        return ByteBuffer.allocate(9 + key.length)
+                .putLong(volume)
+                .put((byte) 0)
+                .put(key)
+                .array();
+    }
+
     static byte[] session(long clientHigh, long clientLow, int slot) {
         return ByteBuffer.allocate(20)
                 .putLong(clientHigh)

@@ -95,12 +95,15 @@ final class Leases {
     }
 
     LeaseResult keepAlive(ApplyContext context, VolumeState volume, KeepLeaseAlive keep) {
-        Lease lease = requireLive(context, volume, keep.getLeaseId());
-        Lease renewed = lease.toBuilder()
-                .setExpiresAtMs(context.leaseMs + lease.getTtlMs())
-                .build();
+        Lease renewed = renewed(context, requireLive(context, volume, keep.getLeaseId()));
         put(context.transaction, volume.id, renewed);
         return result(context, renewed, 0);
+    }
+
+    private static Lease renewed(ApplyContext context, Lease lease) {
+        return lease.toBuilder()
+                .setExpiresAtMs(context.leaseMs + lease.getTtlMs())
+                .build();
     }
 
     LeaseResult revoke(ApplyContext context, CurrentEntries entries, VolumeState volume, RevokeLease revoke) {
@@ -121,7 +124,13 @@ final class Leases {
                 && deleted < StoreLimits.MAX_LEASE_KEYS) {
             VolumeState volume = context.volumes.byId(first.volume());
             Invariant.check(volume != null, "a lease of a volume that is not there");
-            deleted += end(context, entries, volume, leases.get(new Id(first.volume(), first.id())));
+            Lease lease = leases.get(new Id(first.volume(), first.id()));
+            if (volume.isBeingRestored()) {
+                // Its keys cannot be deleted now.
+                put(context.transaction, volume.id, renewed(context, lease));
+            } else {
+                deleted += end(context, entries, volume, lease);
+            }
             ended++;
             first = first();
         }

@@ -42,7 +42,7 @@ final class PinOperations {
             return create(
                     volume,
                     create,
-                    isKept ? ReplicationOperations.consistentVersion(context, volume) : context.version);
+                    isKept ? ReplicationOperations.consistentVersion(context, volume) : context.presentState(volume));
         }
         context.requireEarlierState(volume, create.getAsOfVersion());
         return create(volume, create, create.getAsOfVersion());
@@ -85,6 +85,21 @@ final class PinOperations {
         return "clone/" + clone.id;
     }
 
+    /** Pins a state for a {@link LargeRestore}. @param incompleteUntil see {@link Pin#getIncompleteUntil} */
+    void pinForRestore(VolumeState volume, String name, long version, boolean tracksAdditions, long incompleteUntil) {
+        put(
+                volume,
+                Pin.newBuilder()
+                        .setName(name)
+                        .setKind(PinKind.PIN_KIND_RESTORE)
+                        .setVolumeId(volume.id)
+                        .setVersion(version)
+                        .setTracksAdditions(tracksAdditions)
+                        .setIncompleteUntil(incompleteUntil)
+                        .setCreatedAtMs(context.timeMs)
+                        .build());
+    }
+
     void releaseAllButClones(VolumeState volume) {
         for (Pin pin : List.copyOf(volume.pins.values())) {
             if (pin.getKind() != PinKind.PIN_KIND_CLONE) {
@@ -93,21 +108,27 @@ final class PinOperations {
         }
     }
 
-    private PinResult create(VolumeState volume, CreatePin create, long version) {
-        Pin existing = volume.pins.get(create.getName());
+    /** @throws Refusal ALREADY_EXISTS, or QUOTA_EXCEEDED if the volume has too many snapshots */
+    void checkNew(VolumeState volume, String name, PinKind kind) {
+        Pin existing = volume.pins.get(name);
         if (existing != null && VolumeState.isLive(existing, context.leaseMs)) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_ALREADY_EXISTS,
-                    "pin '" + create.getName() + "' exists already in volume '" + volume.spec.getName() + "'");
+                    "pin '" + name + "' exists already in volume '" + volume.spec.getName() + "'");
         }
-        if (context.format() >= 5 && isLimited(create.getKind(), create.getName())) {
+        if (context.format() >= 5 && isLimited(kind, name)) {
             checkSnapshotCount(volume);
         }
+    }
+
+    private PinResult create(VolumeState volume, CreatePin create, long version) {
+        checkNew(volume, create.getName(), create.getKind());
         PinResult.Builder result = PinResult.newBuilder();
         if (!create.getKey().isEmpty()) {
             byte[] key = KeyRules.any("key", create.getKey(), context.hidden);
+            LargeRestore.checkSelectable(volume.spec, volume.restore, create.getKeyVersion());
             Entry entry = versions.require(volume, create.getKey(), key, create.getKeyVersion());
-            result.setEntry(ExtentReferences.locate(context.transaction, volume.id, entry).toBuilder()
+            result.setEntry(ExtentReferences.locate(context.reader(volume.id), volume.id, entry).toBuilder()
                     .setKey(create.getKey()));
         }
         // The additions since an earlier state are complete only if they have been tracked all along.
@@ -123,7 +144,7 @@ final class PinOperations {
                 .setCreatedAtMs(context.timeMs)
                 .setExpiresAtMs(expiry(create.getTtlMs()));
         if (create.getKind() == PinKind.PIN_KIND_SNAPSHOT || create.getKind() == PinKind.PIN_KIND_BACKUP) {
-            pin.setEntries(volume.entries).setLogicalBytes(volume.logicalBytes);
+            pin.setEntries(volume.entriesForClients()).setLogicalBytes(volume.bytesForClients());
         }
         put(volume, pin.build());
         return result.setPin(pin).build();
@@ -157,9 +178,24 @@ final class PinOperations {
         if (pin == null || !VolumeState.isLive(pin, context.leaseMs)) {
             throw notFound(renew.getName(), volume.spec.getName());
         }
+        checkIsOfClient(volume, pin);
         Pin renewed = pin.toBuilder().setExpiresAtMs(expiry(renew.getTtlMs())).build();
         put(volume, renewed);
         return PinResult.newBuilder().setPin(renewed).build();
+    }
+
+    PinResult releaseForClient(VolumeState volume, ReleasePin release) {
+        checkIsOfClient(volume, volume.pins.getOrDefault(release.getName(), Pin.getDefaultInstance()));
+        return release(volume, release);
+    }
+
+    /** Clones and restores would lose entries without their pins. */
+    private void checkIsOfClient(VolumeState volume, Pin pin) {
+        if (context.format() >= 8
+                && (pin.getKind() == PinKind.PIN_KIND_CLONE || pin.getKind() == PinKind.PIN_KIND_RESTORE)) {
+            throw Refusal.invalid("pin '" + pin.getName() + "' of volume '" + volume.spec.getName()
+                    + "' belongs to a clone or a restore, and ends by itself");
+        }
     }
 
     PinResult release(VolumeState volume, ReleasePin release) {
@@ -175,8 +211,9 @@ final class PinOperations {
     SweepResult sweep(SweepHistory sweep) {
         for (VolumeState volume : context.volumes.all()) {
             context.historyWindow.advance(volume);
+            LargeRestore.forgetOutcome(volume, context.leaseMs);
             for (Pin pin : List.copyOf(volume.pins.values())) {
-                if (!VolumeState.isLive(pin, context.leaseMs)) {
+                if (!VolumeState.isLive(pin, context.leaseMs) || LargeRestore.isObsolete(volume, pin)) {
                     remove(volume, pin);
                 }
             }

@@ -36,11 +36,11 @@ final class ReplicationOperations {
     }
 
     /** Has no default case, so that a new command cannot bypass the fence unnoticed. */
-    private static boolean isWrite(Command command) {
+    static boolean isWrite(Command command) {
         return switch (command.getOperationCase()) {
             case PUT, APPEND, DELETE, DELETE_TREE, RENAME, COPY, COPY_AS_OF, RESTORE_STATE, MOVE_TREE, COMPOSE -> true;
             case MAKE_DIRECTORY, REMOVE_DIRECTORY, SET_ATTRIBUTES, SET_LOCK, SET_VERSIONING, DELETE_VERSION -> true;
-            case GRANT_LEASE, KEEP_LEASE_ALIVE, REVOKE_LEASE -> true;
+            case GRANT_LEASE, KEEP_LEASE_ALIVE, REVOKE_LEASE, START_RESTORE -> true;
             case TRANSACT ->
                 Stream.concat(
                                 command.getTransact().getSuccessList().stream(),
@@ -48,7 +48,7 @@ final class ReplicationOperations {
                         .anyMatch(operation -> !operation.hasGet() && !operation.hasRange());
             case CREATE_VOLUME, UPDATE_VOLUME, DELETE_VOLUME, SET_REPLICATION, START_CLONE, CONTINUE_CLONE -> false;
             case CREATE_PIN, RENEW_PIN, RELEASE_PIN, CLAIM_CHUNKS, SWEEP_HISTORY, EXPIRE_LEASES, NOTE_READS -> false;
-            case JOIN_EXTENTS, HOLD_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES, MOVE_EXTENTS -> false;
+            case JOIN_EXTENTS, HOLD_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES, MOVE_EXTENTS, CONTINUE_RESTORE -> false;
             case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, SET_CLOSED, OPERATION_NOT_SET -> false;
         };
     }
@@ -58,7 +58,7 @@ final class ReplicationOperations {
         ReplicationState state = volume.replication;
         boolean isMixed = state.getRole() == SiteRole.SITE_ROLE_PROMOTING
                 || state.getRole() == SiteRole.SITE_ROLE_STANDBY && state.hasIncoming();
-        return isMixed && state.hasBase() ? state.getBase().getVersion() : context.version;
+        return isMixed && state.hasBase() ? state.getBase().getVersion() : context.presentState(volume);
     }
 
     static Volume set(ApplyContext context, PinOperations pins, VolumeState volume, ReplicationState requested) {

@@ -16,7 +16,7 @@ import java.util.Optional;
 /**
  * Makes a file, a directory or a volume equal to an earlier state. It writes and deletes the keys that differ as a client would, so
  * versioning, object locks, quotas, the change feed and later snapshots need no special case. Restored entries share the extents of
- * their originals.
+ * their originals. This class does it in one command; {@link LargeRestore} uses it for any number of keys.
  *
  * <p>Keys with a lease are skipped. They are locks and registrations of running programs: deleting one would admit a second holder,
  * and bringing one back without its lease would block all others for ever. A read-only volume has no holders, and must become equal to
@@ -39,46 +39,57 @@ final class RestoreOperation {
         this.pins = pins;
     }
 
-    RestoreResult restore(VolumeState volume, RestoreState restore) {
-        StateComparison.Page page = compare(volume, restore);
-        List<DifferingKey> keys = page.keys().stream()
-                .flatMap(each -> withoutLeases(volume, each).stream())
-                .toList();
-        RestoreResult.Builder result = check(volume, keys).setNextStartAfter(page.next());
-        if (!keys.isEmpty() && !restore.getUndoSnapshot().isEmpty()) {
-            pins.snapshotBeforeCommand(volume, restore.getUndoSnapshot());
-            result.setUndoSnapshot(restore.getUndoSnapshot());
-        }
-        keys.forEach(each -> write(volume, each));
-        return result.build();
-    }
+    /** What restoring some keys changes: their numbers, and the usage in bytes. */
+    record Effect(long added, long changed, long removed, long growthBytes) {}
 
-    private StateComparison.Page compare(VolumeState volume, RestoreState restore) {
+    RestoreResult restore(VolumeState volume, RestoreState restore) {
         context.requireEarlierState(volume, restore.getVersion());
         boolean isAtomic = restore.getLimit() == 0;
         int limit = isAtomic ? StoreLimits.MAX_RESTORED_KEYS : restore.getLimit();
-        PageLimits limits = new PageLimits(limit, MAX_RECORD_BYTES, limit * COMPARED_PER_RESTORED_KEY);
-        StateComparison comparison = new StateComparison(
-                context.transaction,
-                volume.id,
-                volume.retained(context.leaseMs),
-                StateComparison.PRESENT,
-                restore.getVersion());
-        StateComparison.Page page = comparison.page(restore.getPath(), restore.getStartAfter(), limits);
+        StateComparison.Page page =
+                compare(volume, restore.getVersion(), restore.getPath(), restore.getStartAfter(), limit);
         if (isAtomic && !page.next().isEmpty()) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_TOO_LARGE,
                     "too much has changed in " + KeyRules.show(volume.spec.getName() + ":" + restore.getPath())
-                            + " for an atomic restore, which compares at most " + limits.comparedKeys()
+                            + " for an atomic restore, which compares at most " + limit * COMPARED_PER_RESTORED_KEY
                             + " keys and restores at most " + limit + " with "
                             + (MAX_RECORD_BYTES >> 20)
                             + " MiB of metadata; restore a smaller directory, or restore in steps");
         }
-        return page;
+        Effect effect = check(volume, page.keys());
+        checkQuota(volume, effect.added - effect.removed, effect.growthBytes);
+        RestoreResult.Builder result = RestoreResult.newBuilder()
+                .setAdded(effect.added)
+                .setChanged(effect.changed)
+                .setRemoved(effect.removed)
+                .setNextStartAfter(page.next());
+        if (!page.keys().isEmpty() && !restore.getUndoSnapshot().isEmpty()) {
+            pins.snapshotBeforeCommand(volume, restore.getUndoSnapshot());
+            result.setUndoSnapshot(restore.getUndoSnapshot());
+        }
+        page.keys().forEach(each -> write(volume, each));
+        return result.build();
     }
 
-    /** Checks locks and quotas, and counts the changes. */
-    private RestoreResult.Builder check(VolumeState volume, List<DifferingKey> keys) {
+    /** Returns the next keys to restore. An unfinished clone needs no overlay for it: it has taken over every key that has changed. */
+    StateComparison.Page compare(VolumeState volume, long version, String path, String startAfter, int limit) {
+        StateComparison.Page page = new StateComparison(
+                        context.transaction,
+                        volume.id,
+                        volume.retained(context.leaseMs),
+                        StateComparison.PRESENT,
+                        version)
+                .page(path, startAfter, new PageLimits(limit, MAX_RECORD_BYTES, limit * COMPARED_PER_RESTORED_KEY));
+        return new StateComparison.Page(
+                page.keys().stream()
+                        .flatMap(each -> withoutLeases(volume, each).stream())
+                        .toList(),
+                page.next());
+    }
+
+    /** @throws Refusal LOCKED */
+    Effect check(VolumeState volume, List<DifferingKey> keys) {
         long added = 0;
         long removed = 0;
         long growth = 0;
@@ -92,14 +103,18 @@ final class RestoreOperation {
             added += each.from() == null ? 1 : 0;
             removed += each.to() == null ? 1 : 0;
         }
-        // A quota must not block the promotion of a standby.
-        if (volume.replication.getFence() == 0) {
-            volume.checkQuota(added - removed, growth);
-        }
-        return RestoreResult.newBuilder().setAdded(added).setRemoved(removed).setChanged(keys.size() - added - removed);
+        return new Effect(added, keys.size() - added - removed, removed, growth);
     }
 
-    private void write(VolumeState volume, DifferingKey each) {
+    /** @throws Refusal QUOTA_EXCEEDED */
+    static void checkQuota(VolumeState volume, long moreEntries, long moreBytes) {
+        // A quota must not block the promotion of a standby.
+        if (volume.replication.getFence() == 0) {
+            volume.checkQuota(moreEntries, moreBytes);
+        }
+    }
+
+    void write(VolumeState volume, DifferingKey each) {
         if (each.to() == null) {
             entries.replace(volume, each.key(), each.from(), null, Cause.DELETED);
             return;

@@ -15,13 +15,21 @@ import java.util.Collection;
  */
 record RetainedStates(Collection<Pin> pins, HistoryHorizon horizon, long leaseMs) {
 
-    /** @throws Refusal COMPACTED if the state of this version is not retained */
+    /** @throws Refusal COMPACTED if the state of this version is not retained, or is half restored */
     void require(long version) {
         if (!includesAny(version, version + 1)) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_COMPACTED,
                     "no snapshot or pin keeps version " + version
                             + " of this volume; read a kept one, or the present state");
+        }
+        for (Pin pin : pins) {
+            if (pin.getVersion() < version && version < pin.getIncompleteUntil()) {
+                throw Refusal.of(
+                        ErrorCode.ERROR_CODE_COMPACTED,
+                        "version " + version + " of this volume is in the middle of a restore; read version "
+                                + pin.getVersion() + ", or one after the restore");
+            }
         }
     }
 

@@ -3,6 +3,7 @@ package io.moorage.node.store;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.store.GroupStore.ExtentRef;
@@ -43,6 +44,8 @@ import java.util.function.Predicate;
 public final class StoreView implements AutoCloseable {
     private final KeyValueStore.View view;
     private final GroupStore.Position position;
+    /** The volume that was read last, or null. One request needs it several times. */
+    private Volume recent;
 
     /**
      * A page of a listing of keys.
@@ -80,13 +83,19 @@ public final class StoreView implements AutoCloseable {
     }
 
     public Optional<Volume> volume(long id) {
-        return Optional.ofNullable(view.get(Family.META, Keys.volume(id))).map(StoreView::parseVolume);
+        if (recent == null || recent.getId() != id) {
+            byte[] value = view.get(Family.META, Keys.volume(id));
+            recent = value == null ? null : parseVolume(value);
+        }
+        return Optional.ofNullable(recent);
     }
 
     /** Returns volumes with the fields that follow from their loans. @param id 0: all */
     public List<Volume> describeVolumes(long id) {
         List<Volume> found = id == 0 ? volumes() : volume(id).stream().toList();
-        if (found.stream().allMatch(volume -> volume.getLentExtents() == 0 && volume.getBorrowedExtents() == 0)) {
+        if (found.stream()
+                .allMatch(volume ->
+                        volume.getLentExtents() == 0 && volume.getBorrowedExtents() == 0 && !volume.hasCopying())) {
             return found;
         }
         Lenders lenders = new Lenders(id == 0 ? found : volumes());
@@ -186,15 +195,19 @@ public final class StoreView implements AutoCloseable {
 
     /** Returns an entry whose extents say where they are. It takes a look-up for each extent in extent files. */
     public Entry locate(long volume, Entry entry) {
-        return ExtentReferences.locate(view, volume, entry);
+        return ExtentReferences.locate(reader(volume), volume, entry);
     }
 
     private EntryCursor entries(long volume, long asOf) {
         if (asOf == 0 || asOf >= version()) {
-            return new EntryCursor(view, 0);
+            return new EntryCursor(reader(volume), 0);
         }
         retained(volume(volume).orElseThrow()).require(asOf);
-        return new EntryCursor(view, asOf);
+        return new EntryCursor(reader(volume), asOf);
+    }
+
+    private KeyValueReader reader(long id) {
+        return volume(id).map(found -> EntryOverlay.ifNeeded(view, found)).orElse(view);
     }
 
     /** Opens the earlier states of a volume. @throws Refusal VOLUME_NOT_FOUND */
@@ -218,8 +231,9 @@ public final class StoreView implements AutoCloseable {
      */
     public Optional<Entry> version(long volume, String key, VersionSelector selector, boolean hidden) {
         byte[] bytes = KeyRules.any("key", key, hidden);
-        requireVolume(volume);
-        return new VersionReader(view, volume)
+        Volume found = requireVolume(volume);
+        LargeRestore.checkSelectable(found.getSpec(), found.getRestore(), selector);
+        return new VersionReader(reader(volume), volume)
                 .find(bytes, selector)
                 .map(entry -> entry.toBuilder().setKey(key).build());
     }
@@ -247,9 +261,9 @@ public final class StoreView implements AutoCloseable {
         if (versionMarker < 0 || versionMarker > 0 && keyMarker.isEmpty()) {
             throw Refusal.invalid("version_marker is " + versionMarker + "; it is a version of key_marker, or 0");
         }
-        requireVolume(volume);
+        LargeRestore.checkVersionsListable(requireVolume(volume));
         VersionReader.VersionPage page =
-                new VersionReader(view, volume).list(prefixKey, delimiter, keyMarker, versionMarker, limit);
+                new VersionReader(reader(volume), volume).list(prefixKey, delimiter, keyMarker, versionMarker, limit);
         return ListVersionsResponse.newBuilder()
                 .addAllVersions(page.versions())
                 .addAllCommonPrefixes(page.commonPrefixes())
@@ -271,7 +285,7 @@ public final class StoreView implements AutoCloseable {
 
     /** Reads the part of an inline extent that an entry names. Empty if the extent has been freed. */
     public Optional<ByteString> inline(long volume, Extent extent) {
-        byte[] bytes = view.get(Family.DATA, Keys.extent(volume, extent.getIdHigh(), extent.getIdLow()));
+        byte[] bytes = reader(volume).get(Family.DATA, Keys.extent(volume, extent.getIdHigh(), extent.getIdLow()));
         if (bytes == null || extent.getOffset() + extent.getLength() > bytes.length) {
             return Optional.empty();
         }
@@ -405,7 +419,11 @@ public final class StoreView implements AutoCloseable {
 
     /** Compares the references to a volume's extents with its counters, also in the tombstones that it borrows from. @throws Refusal VOLUME_NOT_FOUND */
     public CheckReferencesResponse checkReferences(long volume) {
-        CheckReferencesResponse.Builder result = new ReferenceCheck(view, requireVolume(volume)).run().toBuilder();
+        Volume checked = requireVolume(volume);
+        if (checked.hasCopying()) {
+            throw Volumes.stillCopying(checked.getSpec().getName());
+        }
+        CheckReferencesResponse.Builder result = new ReferenceCheck(view, checked).run().toBuilder();
         for (Volume lender : new Lenders(volumes()).withLenders(volume)) {
             if (lender.hasTombstone()) {
                 for (String fault : new ReferenceCheck(view, lender).run().getFaultsList()) {
@@ -430,7 +448,8 @@ public final class StoreView implements AutoCloseable {
     public Entry summarize(long volume, Entry entry) {
         boolean mayBeCold = !entry.getExtentsList().stream().allMatch(Extent::getInline)
                 && volume(volume)
-                        .filter(found -> found.getBorrowedExtents() > 0 || ColdPlaces.coldBytes(found) > 0)
+                        .filter(found ->
+                                found.getBorrowedExtents() > 0 || found.hasCopying() || ColdPlaces.coldBytes(found) > 0)
                         .isPresent();
         return (mayBeCold ? locate(volume, entry) : entry)
                 .toBuilder().clearExtents().build();
@@ -486,7 +505,7 @@ public final class StoreView implements AutoCloseable {
         view.close();
     }
 
-    /** @throws Refusal VOLUME_NOT_FOUND; UNAVAILABLE for an unfinished clone */
+    /** @throws Refusal VOLUME_NOT_FOUND; UNAVAILABLE for an unfinished clone that is not usable */
     private Volume requireVolume(long id) {
         Volume volume = volume(id).filter(found -> !found.hasTombstone()).orElseThrow(() -> Volumes.notFound(id));
         if (volume.hasCloning()) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.RestoreProgress;
 import io.moorage.protocol.v1.Tombstone;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.util.ArrayList;
@@ -50,6 +51,7 @@ final class Tombstones {
         }
         volume.spec = spec.build();
         volume.tombstone = Tombstone.getDefaultInstance();
+        volume.restore = RestoreProgress.getDefaultInstance();
         volume.dirty = true;
     }
 

@@ -2,6 +2,7 @@ package io.moorage.node.store;
 
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.ChangeFeedWriter.Cause;
 import io.moorage.node.store.command.KeyRules;
@@ -157,6 +158,7 @@ final class TransactOperations {
                             old,
                             Long.toString(number).length());
                 }
+                case RANGE -> checkRange(volume, operation.getRange(), operations.size());
                 default -> {}
             }
         }
@@ -255,7 +257,7 @@ final class TransactOperations {
         return result.build();
     }
 
-    private KvResult range(VolumeState volume, KvRange range, ResponseBudget budget) {
+    private static Cursor open(KeyValueReader reader, VolumeState volume, KvRange range) {
         byte[] prefix = Keys.utf8(range.getPrefix());
         byte[] end = prefix.length == 0 ? Keys.to(volume.id) : Keys.after(Keys.entry(volume.id, prefix));
         byte[] from = prefix.length == 0 ? Keys.visibleFrom(volume.id) : Keys.entry(volume.id, prefix);
@@ -264,12 +266,28 @@ final class TransactOperations {
             byte[] next = Arrays.copyOf(after, after.length + 1);
             from = Arrays.compareUnsigned(next, from) > 0 ? next : from;
         }
-        KvResult.Builder result = KvResult.newBuilder();
-        if (Arrays.compareUnsigned(from, end) >= 0) {
-            return result.build();
+        return reader.range(Family.HEAD, Arrays.compareUnsigned(from, end) < 0 ? from : end, end);
+    }
+
+    /**
+     * Walks a range in advance if an {@link EntryOverlay} may refuse it, which is not allowed after the first write.
+     *
+     * @param operations of the transaction; each may delete a key of the range
+     */
+    private void checkRange(VolumeState volume, KvRange range, int operations) {
+        if (volume.isUsableClone || volume.isHalfRestored()) {
+            try (Cursor cursor = open(context.boundedReader(volume), volume, range)) {
+                for (int left = range.getLimit() + operations; left > 0 && cursor.valid(); left--) {
+                    cursor.next();
+                }
+            }
         }
+    }
+
+    private KvResult range(VolumeState volume, KvRange range, ResponseBudget budget) {
+        KvResult.Builder result = KvResult.newBuilder();
         long bytes = 0;
-        try (Cursor cursor = context.transaction.range(Family.HEAD, from, end)) {
+        try (Cursor cursor = open(context.reader(volume.id), volume, range)) {
             for (; cursor.valid(); cursor.next()) {
                 if (result.getEntriesCount() == range.getLimit() || bytes > MAX_RANGE_BYTES || budget.isSpent()) {
                     return result.setTruncated(true).build();

@@ -70,6 +70,9 @@ final class TreeMove {
 
     TreeChange move(VolumeState from, MoveTree move) {
         VolumeState to = context.volumes.require(move.getToVolumeId());
+        Volumes.checkCopied(from);
+        Volumes.checkCopied(to);
+        LargeRestore.checkNotRunning(to);
         if (to == from) {
             throw Refusal.invalid("to_volume_id is the volume that has the directory; use rename within a volume");
         }

@@ -94,7 +94,7 @@ final class TreeOperations {
 
     private Entry move(VolumeState volume, byte[] from, Entry source, byte[] to, Entry target) {
         Entry moved = source.toBuilder().setVersion(context.version).clearLock().build();
-        entries.references().addAll(volume, moved);
+        entries.shareExtents(volume, from, moved);
         entries.replace(volume, from, source, null, Cause.renamedTo(to));
         return entries.replace(volume, to, target, moved, Cause.renamedFrom(from));
     }
@@ -156,7 +156,7 @@ final class TreeOperations {
     }
 
     private Entry requireAsOf(VolumeState volume, byte[] key, long asOf) {
-        try (EntryCursor cursor = new EntryCursor(context.transaction, asOf)) {
+        try (EntryCursor cursor = new EntryCursor(context.reader(volume.id), asOf)) {
             Entry entry = cursor.get(volume.id, key);
             if (entry == null) {
                 throw Refusal.of(
@@ -168,7 +168,7 @@ final class TreeOperations {
     }
 
     private Entry store(VolumeState volume, byte[] from, byte[] to, Entry target, Entry copied) {
-        entries.references().addAll(volume, copied);
+        entries.shareExtents(volume, from, copied);
         return entries.replace(volume, to, target, copied, Cause.copiedFrom(from));
     }
 
@@ -289,7 +289,7 @@ final class TreeOperations {
         byte[] start = Keys.entry(volume.id, prefix);
         byte[] from = prefix.length == 0 ? Keys.visibleFrom(volume.id) : start;
         List<KeyedEntry> found = new ArrayList<>();
-        try (EntryCursor cursor = new EntryCursor(context.transaction, asOf, StoreLimits.MAX_TREE_ENTRIES)) {
+        try (EntryCursor cursor = new EntryCursor(context.boundedReader(volume), asOf, StoreLimits.MAX_TREE_ENTRIES)) {
             Optional<EntryCursor.Step> step = cursor.seek(from, Keys.after(start));
             for (; step.isPresent() && found.size() <= limit; step = cursor.next()) {
                 found.add(new KeyedEntry(

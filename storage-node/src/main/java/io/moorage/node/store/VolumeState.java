@@ -14,6 +14,7 @@ import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReplicationState;
+import io.moorage.protocol.v1.RestoreProgress;
 import io.moorage.protocol.v1.RetentionMode;
 import io.moorage.protocol.v1.Tombstone;
 import io.moorage.protocol.v1.VersioningState;
@@ -79,6 +80,10 @@ final class VolumeState {
 
     /** Null unless the volume is an unfinished clone, see {@link CloneOperations}. */
     CloneProgress cloning;
+    /** Whether an unfinished clone serves reads and writes, as those do that began in store format 8 or later. */
+    boolean isUsableClone;
+    /** The running or last {@link LargeRestore}; the default instance if there is none. */
+    RestoreProgress restore;
 
     /** Null unless the volume was deleted, see {@link Tombstones}. */
     Tombstone tombstone;
@@ -121,7 +126,9 @@ final class VolumeState {
         ownerId = volume.getOwnerId();
         lentExtents = volume.getLentExtents();
         borrowedExtents = volume.getBorrowedExtents();
-        cloning = volume.hasCloning() ? volume.getCloning() : null;
+        isUsableClone = volume.hasCopying();
+        cloning = isUsableClone ? volume.getCopying() : volume.hasCloning() ? volume.getCloning() : null;
+        restore = volume.getRestore();
         tombstone = volume.hasTombstone() ? volume.getTombstone() : null;
         volume.getLoansList().forEach(loan -> loans.put(loan.getLenderId(), loan));
         volume.getPlacementsList()
@@ -156,8 +163,13 @@ final class VolumeState {
         if (horizon != null) {
             volume.setHistoryHorizon(horizon);
         }
-        if (cloning != null) {
+        if (isUsableClone) {
+            volume.setCopying(cloning);
+        } else if (cloning != null) {
             volume.setCloning(cloning);
+        }
+        if (restore.getId() != 0) {
+            volume.setRestore(restore);
         }
         if (tombstone != null) {
             volume.setTombstone(tombstone);
@@ -219,6 +231,30 @@ final class VolumeState {
             outdatedExtents = extents;
             dirty = true;
         }
+    }
+
+    /** Whether this is an unfinished clone that serves no requests, because it began before store format 8. */
+    boolean isUnusableClone() {
+        return cloning != null && !isUsableClone;
+    }
+
+    boolean isBeingRestored() {
+        return restore.getPhase() == RestoreProgress.Phase.PHASE_CHECKING || isHalfRestored();
+    }
+
+    /** Whether the current entries are a mixture of two states, which no client may see. */
+    boolean isHalfRestored() {
+        return restore.getPhase() == RestoreProgress.Phase.PHASE_WRITING;
+    }
+
+    /** Returns {@link #entries} of the state that clients see. */
+    long entriesForClients() {
+        return isHalfRestored() ? restore.getFormerEntries() : entries;
+    }
+
+    /** Returns {@link #logicalBytes} of the state that clients see. */
+    long bytesForClients() {
+        return isHalfRestored() ? restore.getFormerBytes() : logicalBytes;
     }
 
     boolean isDeduplicated() {

@@ -17,7 +17,9 @@ import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The volumes of a group, in memory and in the store, and the commands that create, change and delete them. Used by the apply
@@ -26,6 +28,11 @@ import java.util.TreeMap;
 final class Volumes {
     private final Map<Long, VolumeState> byId = new TreeMap<>();
     private final Map<String, VolumeState> byName = new TreeMap<>();
+
+    /** Ids of the usable clones that are unfinished. Thread-safe, like the next one. */
+    final Set<Long> copying = ConcurrentHashMap.newKeySet();
+    /** Names of the volumes with a running {@link LargeRestore}, by id. */
+    final Map<Long, String> restoring = new ConcurrentHashMap<>();
 
     static Volumes load(KeyValueReader store) {
         Volumes volumes = new Volumes();
@@ -66,6 +73,20 @@ final class Volumes {
         if (volume.tombstone == null) {
             byName.put(volume.spec.getName(), volume);
         }
+        publishWork(volume);
+    }
+
+    private void publishWork(VolumeState volume) {
+        if (volume.isUsableClone) {
+            copying.add(volume.id);
+        } else {
+            copying.remove(volume.id);
+        }
+        if (volume.isBeingRestored()) {
+            restoring.put(volume.id, volume.spec.getName());
+        } else {
+            restoring.remove(volume.id);
+        }
     }
 
     /** Returns a volume or its tombstone, or null. */
@@ -73,13 +94,27 @@ final class Volumes {
         return byId.get(id);
     }
 
-    /** Returns a volume whose entries can be used. @throws Refusal VOLUME_NOT_FOUND; UNAVAILABLE for an unfinished clone */
+    /** Returns a volume whose entries can be used. @throws Refusal VOLUME_NOT_FOUND; UNAVAILABLE for an unusable clone */
     VolumeState require(long id) {
         VolumeState volume = requireUndeleted(id);
-        if (volume.cloning != null) {
+        if (volume.isUnusableClone()) {
             throw unfinished(volume.spec.getName());
         }
         return volume;
+    }
+
+    /** For the few operations that need all records of a volume. @throws Refusal UNAVAILABLE for an unfinished clone */
+    static void checkCopied(VolumeState volume) {
+        if (volume.cloning != null) {
+            throw stillCopying(volume.spec.getName());
+        }
+    }
+
+    static Refusal stillCopying(String name) {
+        return Refusal.of(
+                ErrorCode.ERROR_CODE_UNAVAILABLE,
+                "volume '" + name + "' is a clone whose records are still being copied, and this operation needs"
+                        + " all of them; try again later");
     }
 
     /** Also returns an unfinished clone. @throws Refusal VOLUME_NOT_FOUND */
@@ -123,6 +158,7 @@ final class Volumes {
                 transaction.put(
                         Family.META, Keys.volume(volume.id), volume.toProto().toByteArray());
                 volume.dirty = false;
+                publishWork(volume);
             }
         }
     }
@@ -146,6 +182,7 @@ final class Volumes {
                 .setVersion(context.version)
                 .build());
         volume.cloning = cloning;
+        volume.isUsableClone = cloning != null && context.format() >= 8;
         volume.dirty = true;
         if (context.format() >= 3) {
             volume.assignOwnerId();
@@ -187,7 +224,7 @@ final class Volumes {
     }
 
     /** Passes a new key generation on to tombstones, which have no Volume resource that could ask for it. */
-    private void rekeyDeletedLenders(ApplyContext context, VolumeState borrower) {
+    void rekeyDeletedLenders(ApplyContext context, VolumeState borrower) {
         for (long id : borrower.loans.keySet()) {
             VolumeState lender = requireAny(id);
             FormPolicy before = lender.spec.getForm();
@@ -234,13 +271,16 @@ final class Volumes {
                             + " extents of entries that were moved from it to other volumes, as buckets of earlier releases"
                             + " are. Keep it, or delete those volumes first");
         }
-        if (volume.cloning != null) {
-            if (!delete.getForce()) {
+        if (!delete.getForce()) {
+            if (volume.isUnusableClone()) {
                 checkSourceExists(volume);
+            } else {
+                LargeRestore.checkNotRunning(volume);
+                checkEmpty(context, volume);
             }
+        }
+        if (volume.cloning != null) {
             pins.releaseSourceOf(volume);
-        } else if (!delete.getForce()) {
-            checkEmpty(context, volume);
         }
         byName.remove(volume.spec.getName());
         if (volume.lentExtents > 0 || volume.isBeingCloned()) {
@@ -271,6 +311,8 @@ final class Volumes {
         }
         context.transaction.delete(Family.META, Keys.volume(volume.id));
         byId.remove(volume.id);
+        copying.remove(volume.id);
+        restoring.remove(volume.id);
         context.referenced.removeIf(extent -> extent.volumeId() == volume.id);
         context.released.removeIf(extent -> extent.volumeId() == volume.id);
         context.droppedVolumes.add(volume.id);

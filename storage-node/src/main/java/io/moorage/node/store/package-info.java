@@ -24,7 +24,7 @@
  * <tr><td>META</td><td>"applied"</td><td>term, log index, group time in ms, state hash, lease time in ms</td></tr>
  * <tr><td></td><td>"format"</td><td>number of the store format (4 bytes), see {@code GroupStore}</td></tr>
  * <tr><td></td><td>"volume/", volume</td><td>{@code Volume}: spec, counters, horizons of the change feed, progress
- *     of {@code CloneOperations} and {@code Tombstones}</td></tr>
+ *     of {@code CloneOperations}, {@code LargeRestore} and {@code Tombstones}</td></tr>
  * <tr><td></td><td>"versioning/", volume, directory</td><td>{@code VersioningState} of a top-level directory (1 byte), written
  *     by stores of format 2 only; absent: that of the volume</td></tr>
  * <tr><td></td><td>"feed/", volume, version</td><td>inline extents released up to this version that only the change feed still
@@ -43,6 +43,7 @@
  * <tr><td></td><td>"loans/", volume</td><td>the volume was deleted, and has not given back all extents that it borrowed: the REFS
  *     key of the last one that it has, or empty</td></tr>
  * <tr><td>HEAD</td><td>volume, key</td><td>{@code Entry}: the current entry</td></tr>
+ * <tr><td></td><td>volume, 0 (1 byte), key</td><td>empty: the unfinished clone has taken the key, see {@code CloneOperations}</td></tr>
  * <tr><td>VERSIONS</td><td>volume, key, 0 (1 byte), ~version</td><td>{@code Entry}: a noncurrent version, or a delete
  *     marker</td></tr>
  * <tr><td></td><td>volume, key, 0 (1 byte), ~0</td><td>which of these versions is the null version; absent: none</td></tr>
@@ -53,7 +54,7 @@
  *     version that a client is reading</td></tr>
  * <tr><td>PINS</td><td>volume, name</td><td>{@code Pin}</td></tr>
  * <tr><td>DATA</td><td>volume, extent id (16 bytes)</td><td>the bytes of an inline extent; for another extent the group time
- *     of its last read, see {@code ReadTimes}</td></tr>
+ *     of its last read, see {@code ReadTimes}. Empty in an unfinished clone: the bytes are still in its source</td></tr>
  * <tr><td>REFS</td><td>volume, extent id (16 bytes)</td><td>references, stored length, CRC32C (4 bytes each), and where the extent is
  *     if it is in a data group, and its form, see {@code ExtentRecord}. Inline extents have a record only while two or more references share
  *     them</td></tr>

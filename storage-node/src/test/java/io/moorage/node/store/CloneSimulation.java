@@ -56,6 +56,10 @@ final class CloneSimulation {
 
     private final Random random;
     private final boolean hasForms;
+    /** Whether unfinished clones are usable, and restores may take several steps. */
+    private final boolean isInstant;
+
+    private final Map<Long, ModelledRestore> restores = new TreeMap<>();
     private final FileCommands commands;
     private final Map<Long, Modelled> volumes = new TreeMap<>();
     private final List<CommandBatch> log = new ArrayList<>();
@@ -70,6 +74,7 @@ final class CloneSimulation {
     /** Begins with a volume that was written in store format 5. @param format from 7 on, extents have forms */
     CloneSimulation(long seed, int format) {
         hasForms = format >= 7;
+        isInstant = format >= 8;
         random = new Random(seed);
         commands = new FileCommands(seed);
         commands.raiseToFormat5();
@@ -119,8 +124,14 @@ final class CloneSimulation {
             command = SingleVolume.sweep(1 + random.nextInt(6));
         } else if (choice < 8) {
             command = SingleVolume.put("a", "x").setVolumeId(id);
-        } else if (choice < 9 || volume.source != null) {
-            command = SingleVolume.continueClone(id, 1 + random.nextInt(9));
+        } else if (choice < 9 || volume.source != null && !isInstant) {
+            command = SingleVolume.continueClone(id, 1 + random.nextInt(isInstant ? 4 : 9));
+        } else if (restores.containsKey(id) && choice < 17) {
+            command = SingleVolume.continueRestore(id, 1 + random.nextInt(2));
+        } else if (isInstant && choice < 11 && volume.source != null) {
+            command = SingleVolume.continueClone(id, 1 + random.nextInt(4));
+        } else if (isInstant && choice < 12 && !retained.isEmpty()) {
+            command = SingleVolume.startRestore(id, any(retained), choice < 10 ? "d/" : "", "p" + random.nextInt(9));
         } else {
             return fileCommands(id);
         }
@@ -241,14 +252,21 @@ final class CloneSimulation {
         } else if (command.hasDeleteVolume()) {
             complete(id);
             volumes.remove(id);
+            restores.remove(id);
         } else if (command.hasContinueClone()) {
-            if (!result.getVolume().hasCloning()) {
+            if (!result.getVolume().hasCloning() && !result.getVolume().hasCopying()) {
                 complete(id);
             }
-        } else if (volume.source != null) {
+        } else if (volume.source != null && (!isInstant || command.hasStartClone() || command.hasStartRestore())) {
             return ErrorCode.ERROR_CODE_UNAVAILABLE;
         } else if (command.hasStartClone()) {
             return startClone(volume.model, command.getStartClone(), result);
+        } else if (restores.containsKey(id)) {
+            ErrorCode error = restores.get(id).apply(command, result);
+            restores.values().removeIf(ModelledRestore::hasEnded);
+            return error;
+        } else if (command.hasStartRestore()) {
+            return ModelledRestore.start(volume.model, command.getStartRestore(), started -> restores.put(id, started));
         } else {
             return volume.model.apply(command, result.getVersion());
         }
@@ -259,7 +277,7 @@ final class CloneSimulation {
         if (start.getVersion() != 0 && !source.isRetained(start.getVersion())) {
             return ErrorCode.ERROR_CODE_COMPACTED;
         }
-        long version = start.getVersion() == 0 ? result.getVersion() : start.getVersion();
+        long version = start.getVersion() == 0 ? source.present(result.getVersion()) : start.getVersion();
         ErrorCode error = create(start.getSpec(), result, source.cloneAt(version), source);
         if (error == null) {
             source.pins.put("clone/" + result.getVersion(), version);
@@ -335,6 +353,8 @@ final class CloneSimulation {
         volumes.forEach((id, volume) -> {
             if (volume.source == null) {
                 assertThat(view.checkReferences(id).getFaultsList()).isEmpty();
+            }
+            if (volume.source == null || isInstant) {
                 checkState(view, id, 0, volume.model.now(), needed);
                 for (long version : volume.model.retained()) {
                     checkState(view, id, version, volume.model.stateAt(version), needed);
@@ -374,6 +394,9 @@ final class CloneSimulation {
     void deleteAll() {
         for (long id : List.copyOf(volumes.keySet())) {
             apply(SingleVolume.continueClone(id, 10_000));
+            while (restores.containsKey(id)) {
+                apply(SingleVolume.continueRestore(id, 1000));
+            }
             apply(Command.newBuilder()
                     .setVolumeId(id)
                     .setUpdateVolume(UpdateVolume.newBuilder()

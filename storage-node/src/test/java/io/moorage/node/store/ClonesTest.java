@@ -9,26 +9,33 @@ import static io.moorage.node.store.SingleVolume.sweep;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.moorage.node.encryption.SealedStore;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
+import io.moorage.protocol.DataKey;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreateVolume;
+import io.moorage.protocol.v1.DeleteTree;
+import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.GrantLease;
 import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.KvPut;
+import io.moorage.protocol.v1.KvRange;
 import io.moorage.protocol.v1.MoveTree;
 import io.moorage.protocol.v1.ObjectLock;
+import io.moorage.protocol.v1.Rename;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
 import io.moorage.protocol.v1.VolumeUsage;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -55,6 +62,110 @@ class ClonesTest {
         assertThatThrownBy(() -> entries(clone, halfway)).hasMessageContaining("no snapshot or pin keeps");
         assertThatThrownBy(() -> source.store.view().changes(clone, new ChangesPage.Query(0, 0, false, "", 10, true)))
                 .hasMessageContaining("read the entries as they are now");
+    }
+
+    @Test
+    void cloneThatBeganBeforeFormat8StaysUnusableUntilItIsComplete() {
+        source.putAll(5, i -> "k" + i);
+        long clone = start(named("c"));
+        source.apply(continueClone(clone, 3));
+        source.raise(8);
+
+        assertThat(source.store.copyingVolumes()).isEmpty();
+        assertThatThrownBy(() -> entries(clone, 0)).hasMessageContaining("not complete");
+        source.finishClone(clone, 3);
+        assertThat(entries(clone, 0)).hasSize(5);
+        assertThat(source.store.view().checkReferences(clone).getFaultsList()).isEmpty();
+    }
+
+    @Test
+    void usageAndQuotaIncludeWhatIsNotCopiedYet() {
+        source.raise(8);
+        source.putAll(5, i -> "k" + i);
+        long snapshot = source.snapshot("s");
+        source.putAll(5, i -> "later" + i);
+        assertThat(source.apply(startClone(ID, 0, named("c").setQuotaEntries(6)))
+                        .getFailure()
+                        .getCode())
+                .isEqualTo(ErrorCode.ERROR_CODE_QUOTA_EXCEEDED);
+        long clone = source.apply(startClone(ID, snapshot, named("c").setQuotaEntries(6)))
+                .getVersion();
+        assertThat(source.store.copyingVolumes()).containsExactly(clone);
+
+        assertThat(source.apply(put("k3", "12").setVolumeId(clone)).hasFailure())
+                .isFalse();
+        assertThat(source.apply(put("a", "1").setVolumeId(clone)).hasFailure()).isFalse();
+        assertThat(source.apply(put("b", "1").setVolumeId(clone)).getFailure().getCode())
+                .isEqualTo(ErrorCode.ERROR_CODE_QUOTA_EXCEEDED);
+        assertThat(volume(clone).getUsage().getLogicalBytes()).isEqualTo(7);
+        source.finishClone(clone, 2);
+        assertThat(volume(clone).getUsage().getLogicalBytes()).isEqualTo(7);
+        assertThat(source.store.copyingVolumes()).isEmpty();
+    }
+
+    @Test
+    void unfinishedCloneNeverLooksEmptyAndGetsTheReplicasOfItsData() {
+        source.raise(8);
+        source.configure(VolumeSpec.newBuilder().setHistoryWindowMs(60_000));
+        long moment = source.apply(putExtent("a", 1)).getVersion();
+        source.apply(Command.newBuilder().setDeleteTree(DeleteTree.newBuilder().setLimit(10)));
+        long clone =
+                source.apply(startClone(ID, moment, named("c").setReplicas(5))).getVersion();
+
+        assertThat(source.apply(Command.newBuilder()
+                                .setVolumeId(clone)
+                                .setDeleteVolume(DeleteVolume.getDefaultInstance()))
+                        .getFailure()
+                        .getCode())
+                .isEqualTo(ErrorCode.ERROR_CODE_NOT_EMPTY);
+        assertThat(source.store.view().describeVolumes(0).get(0).getBorrowerReplicas())
+                .isEqualTo(5);
+    }
+
+    @Test
+    void commandsOfAnUnfinishedCloneAreBounded() {
+        source.raise(8);
+        source.apply(put("d/large", "x".repeat(StoreLimits.MAX_INLINE_BYTES)));
+        long clone = start(named("c"));
+        source.putAll(EntryOverlay.MAX_SKIPPED_KEYS + 1, i -> "new/" + i);
+        Command.Builder transaction = Command.newBuilder()
+                .setVolumeId(clone)
+                .setTransact(Transact.newBuilder()
+                        .addSuccess(KvOperation.newBuilder()
+                                .setPut(KvPut.newBuilder().setKey("k")))
+                        .addSuccess(KvOperation.newBuilder()
+                                .setRange(KvRange.newBuilder().setLimit(10))));
+
+        assertThat(source.apply(transaction).getFailure().getCode()).isEqualTo(ErrorCode.ERROR_CODE_UNAVAILABLE);
+        source.apply(Command.newBuilder()
+                .setVolumeId(clone)
+                .setRename(Rename.newBuilder().setFrom("d/").setTo("a/")));
+        assertThat(entries(clone, 0)).extracting(Entry::getKey).containsExactly("a/large");
+        assertThat(source.store
+                        .view()
+                        .scan(Family.DATA, Keys.from(clone), Long.MAX_VALUE)
+                        .bytes())
+                .as("the rename copies no content")
+                .isLessThan(100);
+        source.finishClone(clone, 10_000);
+        assertThat(source.apply(transaction).hasTransact()).isTrue();
+    }
+
+    @Test
+    void unfinishedCloneOfAnEncryptedVolumeRevealsNoNames() {
+        MemoryKeyValueStore disk = new MemoryKeyValueStore();
+        SingleVolume sealed = new SingleVolume(SealedStore.open(disk, DataKey.random()), 8);
+        sealed.putAll(3, i -> "payroll" + i);
+        long clone = sealed.apply(startClone(ID, 0, named("c"))).getVersion();
+        sealed.apply(Command.newBuilder()
+                .setVolumeId(clone)
+                .setRename(Rename.newBuilder().setFrom("payroll1").setTo("z")));
+
+        assertThat(sealed.store.view().list(clone, "", "", "", 10, 0, false).entries())
+                .extracting(Entry::getKey)
+                .containsExactly("payroll0", "payroll2", "z");
+        assertThat(GroupStoreProperties.dump(disk).toString())
+                .doesNotContain(HexFormat.of().formatHex(Keys.utf8("payroll")));
     }
 
     @Test

@@ -28,6 +28,19 @@ final class FileModel {
     private long horizon = Long.MAX_VALUE;
     long leaseMs;
 
+    /** The half restored versions: from after each key to before its value. */
+    final TreeMap<Long, Long> incomplete = new TreeMap<>();
+
+    /** Returns the version that a command gets for the present state. */
+    long present(long version) {
+        return isIncomplete(version) ? incomplete.lowerKey(version) : version;
+    }
+
+    private boolean isIncomplete(long version) {
+        Map.Entry<Long, Long> restore = incomplete.lowerEntry(version);
+        return restore != null && version < restore.getValue();
+    }
+
     /** Returns the model of a clone of a state. */
     FileModel cloneAt(long version) {
         FileModel clone = new FileModel();
@@ -113,7 +126,7 @@ final class FileModel {
                 if (pins.containsKey(name)) {
                     yield ErrorCode.ERROR_CODE_ALREADY_EXISTS;
                 }
-                pins.put(name, version);
+                pins.put(name, present(version));
 
                 yield null;
             }
@@ -137,11 +150,12 @@ final class FileModel {
     /** Returns the versions of all pins and of all commands in the history window. */
     List<Long> retained() {
         return Stream.concat(pins.values().stream(), states.tailMap(horizon).keySet().stream())
+                .filter(version -> !isIncomplete(version))
                 .toList();
     }
 
     boolean isRetained(long version) {
-        return version >= horizon || pins.containsValue(version);
+        return (version >= horizon || pins.containsValue(version)) && !isIncomplete(version);
     }
 
     /** Returns the keys at or below a path that differ between two states. */

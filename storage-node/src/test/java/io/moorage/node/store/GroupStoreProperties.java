@@ -79,9 +79,9 @@ class GroupStoreProperties {
         checkReferences(store, commands.volume());
     }
 
-    @Property(tries = 60)
+    @Property(tries = 90)
     void clonesEqualTheirModelsAndLeaveNothingBehind(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
-        CloneSimulation simulation = new CloneSimulation(seed, seed % 3 == 0 ? 6 : 7);
+        CloneSimulation simulation = new CloneSimulation(seed, Math.min(8, 6 + (int) (seed % 5)));
         for (int round = 1; round <= 80; round++) {
             simulation.step();
             if (round % 8 == 0) {

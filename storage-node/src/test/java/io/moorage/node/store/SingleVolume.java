@@ -8,6 +8,7 @@ import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.ContinueClone;
+import io.moorage.protocol.v1.ContinueRestore;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.PinKind;
@@ -16,6 +17,7 @@ import io.moorage.protocol.v1.RaiseFormat;
 import io.moorage.protocol.v1.RestoreState;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.StartClone;
+import io.moorage.protocol.v1.StartRestore;
 import io.moorage.protocol.v1.SweepHistory;
 import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -91,6 +93,21 @@ final class SingleVolume {
                 .setContinueClone(ContinueClone.newBuilder().setLimit(limit));
     }
 
+    static Command.Builder startRestore(long volume, long version, String path, String undoSnapshot) {
+        return Command.newBuilder()
+                .setVolumeId(volume)
+                .setStartRestore(StartRestore.newBuilder()
+                        .setVersion(version)
+                        .setPath(path)
+                        .setUndoSnapshot(undoSnapshot));
+    }
+
+    static Command.Builder continueRestore(long volume, int limit) {
+        return Command.newBuilder()
+                .setVolumeId(volume)
+                .setContinueRestore(ContinueRestore.newBuilder().setLimit(limit));
+    }
+
     static Command.Builder deleteVolume(long id) {
         return Command.newBuilder()
                 .setVolumeId(id)
@@ -106,7 +123,7 @@ final class SingleVolume {
         for (int steps = 1; ; steps++) {
             Result result = apply(continueClone(clone, limit));
             assertThat(result.getFailure().getMessage()).isEmpty();
-            if (!result.getVolume().hasCloning()) {
+            if (!result.getVolume().hasCloning() && !result.getVolume().hasCopying()) {
                 return steps;
             }
         }

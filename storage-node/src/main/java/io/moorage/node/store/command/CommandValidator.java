@@ -86,6 +86,11 @@ public final class CommandValidator {
             case COPY -> checkCopy(command.getCopy(), hidden);
             case COPY_AS_OF -> checkCopy(command.getCopyAsOf().getCopy(), hidden);
             case RESTORE_STATE -> checkRestore(command.getRestoreState());
+            case START_RESTORE -> {
+                KeyRules.prefix("path", command.getStartRestore().getPath());
+                checkPinName(command.getStartRestore().getUndoSnapshot());
+            }
+            case CONTINUE_RESTORE -> checkLimit(command.getContinueRestore().getLimit(), StoreLimits.MAX_RESTORED_KEYS);
             case COMPOSE -> checkCompose(command.getCompose(), hidden);
             case MAKE_DIRECTORY -> {
                 KeyRules.directory(command.getMakeDirectory().getKey(), hidden);
@@ -148,6 +153,9 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
+        if (command.hasStartRestore() || command.hasContinueRestore()) {
+            return 8;
+        }
         if (command.hasNoteReads()
                 || command.hasMoveExtents()
                         && command.getMoveExtents().getExtentsList().stream()

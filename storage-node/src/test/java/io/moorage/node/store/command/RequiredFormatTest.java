@@ -6,6 +6,7 @@ import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.v1.ClaimChunks;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ContinueClone;
+import io.moorage.protocol.v1.ContinueRestore;
 import io.moorage.protocol.v1.CopyAsOf;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.CreateVolume;
@@ -22,6 +23,7 @@ import io.moorage.protocol.v1.Rename;
 import io.moorage.protocol.v1.RestoreState;
 import io.moorage.protocol.v1.SetReplication;
 import io.moorage.protocol.v1.StartClone;
+import io.moorage.protocol.v1.StartRestore;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -67,6 +69,14 @@ class RequiredFormatTest {
                         Command.newBuilder().setCreatePin(CreatePin.newBuilder().setAsOfVersion(1)),
                         Command.newBuilder().setRestoreState(RestoreState.getDefaultInstance())))
                 .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 5);
+    }
+
+    @Test
+    void largeRestoresNeedFormat8() {
+        assertThat(Stream.of(
+                        Command.newBuilder().setStartRestore(StartRestore.getDefaultInstance()),
+                        Command.newBuilder().setContinueRestore(ContinueRestore.getDefaultInstance())))
+                .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 8);
     }
 
     @Test
