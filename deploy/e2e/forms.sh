@@ -15,9 +15,10 @@ volume_has() { k get "volume/$1" --output json | jq --exit-status "(.status | de
 await_volume() { wait_for "$patience" "volume $1 has $2" volume_has "$@"; } # NAME JQ-CONDITION
 verify_secret() { client verify secret /work/ledger.secret || die "a file of the encrypted volume is missing or has other content"; }
 create_key() { k create secret generic secret-key --from-file "masterKey=$work/key" >/dev/null; }
+on_disks() { for node in 0 1 2; do on_disk "main-node-$node" "grep -rlF '$1' . /tmp || true"; done; } # TEXT
 files_with() { # TEXT; counts files on all disks and in /tmp of the nodes, and lines in the logs
   {
-    for node in 0 1 2; do on_disk "main-node-$node" "grep -rlF '$1' . /tmp || true"; done
+    on_disks "$1"
     k logs --selector moorage.io/cluster=main --tail -1 | grep -F "$1" || true
   } | wc -l
 }
@@ -49,6 +50,18 @@ await_volume photos '.outdatedExtents == null and .usedBytes < .logicalBytes / 1
 number "$(get volume/photos '{.status.logicalBytes} bytes take {.status.usedBytes}')"
 verify
 
+step "encrypt that volume while it is in use, and the operator is killed"
+k create secret generic photos-key --from-literal "masterKey=$(head -c 24 /dev/urandom | base64)" >/dev/null
+start_load
+during encryption
+change_volume photos "encryption: {keySecretRef: {name: photos-key}}"
+await_volume photos 'any(.conditions[]; .type == "EncryptionReady" and (.message | test("being copied")))'
+kill_operator
+patience=900 await_volume photos '.formerGroup != null and any(.conditions[]; .type == "EncryptionReady" and .status == "True")'
+stop_load
+verify
+equal "files with the name of a file" "$(on_disks harmless-1000 | wc -l)" 0
+
 step "an encrypted volume leaves no plain text"
 head -c 32 /dev/urandom >"$work/key"
 create_key
@@ -72,7 +85,7 @@ kill_pods main-node-{0,1,2}
 is_locked() { in_client 'curl --config /tmp/curlrc -s https://main-api:8000/storage/volumes/secret/files/tree/copy-10' | grep key-unavailable; }
 wait_for "$patience" "requests name the missing key" is_locked
 say "$(cat "$work/wait")"
-wait_for "$patience" "the plain volume serves" client verify photos /work/ledger
+wait_for "$patience" "the other volume serves" client verify photos /work/ledger
 create_key
 recovered
 wait_for "$patience" "the encrypted volume serves" client verify secret /work/ledger.secret

@@ -251,7 +251,7 @@ spec:
                 - Retain
                 type: string
               encryption:
-                description: "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added later if isolation is Dedicated. Removing it decrypts the volume and its clones. Must have exactly one of keySecretRef and vault. Must be omitted for a clone, which has the encryption and the key of its source."
+                description: "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added while the volume is in use, unless it shares both its group and data with a clone. Removing it decrypts the volume and its clones. Must have exactly one of keySecretRef and vault. Must be omitted for a clone, which has the encryption and the key of its source."
                 properties:
                   keyGeneration:
                     description: "Raising this number replaces the data key, and rewrites all data. Lowering it has no effect. If omitted, 1. From 1 to 1000000."
@@ -867,10 +867,6 @@ spec:
             - clusterRef
             type: object
             x-kubernetes-validations:
-            - fieldPath: .encryption
-              message: "can be added later only if isolation is Dedicated: make an encrypted Volume, and copy the data or restore a backup into it"
-              reason: FieldValueForbidden
-              rule: '!has(self.encryption) || has(oldSelf.encryption) || self.isolation == ''Dedicated'''
             - fieldPath: .objectLock
               message: "cannot be disabled: versions may be locked"
               reason: FieldValueForbidden
@@ -950,6 +946,9 @@ spec:
               entries:
                 description: "Number of files, objects, keys and directories."
                 type: integer
+              formerGroup:
+                description: Id of the shared Raft group that the volume left when it was encrypted.
+                type: string
               group:
                 description: "Id of the Raft group that holds the volume, a UUID."
                 type: string
@@ -1307,7 +1306,7 @@ spec:
                 - Retain
                 type: string
               encryption:
-                description: "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added later if isolation is Dedicated. Removing it decrypts the volume and its clones. Must have exactly one of keySecretRef and vault. Must be omitted for a clone, which has the encryption and the key of its source."
+                description: "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added while the volume is in use, unless it shares both its group and data with a clone. Removing it decrypts the volume and its clones. Must have exactly one of keySecretRef and vault. Must be omitted for a clone, which has the encryption and the key of its source."
                 properties:
                   keyGeneration:
                     description: "Raising this number replaces the data key, and rewrites all data. Lowering it has no effect. If omitted, 1. From 1 to 1000000."
@@ -1923,10 +1922,6 @@ spec:
             - clusterRef
             type: object
             x-kubernetes-validations:
-            - fieldPath: .encryption
-              message: "can be added later only if isolation is Dedicated: make an encrypted Volume, and copy the data or restore a backup into it"
-              reason: FieldValueForbidden
-              rule: '!has(self.encryption) || has(oldSelf.encryption) || self.isolation == ''Dedicated'''
             - fieldPath: .objectLock
               message: "cannot be disabled: versions may be locked"
               reason: FieldValueForbidden
@@ -2006,6 +2001,9 @@ spec:
               entries:
                 description: "Number of files, objects, keys and directories."
                 type: integer
+              formerGroup:
+                description: Id of the shared Raft group that the volume left when it was encrypted.
+                type: string
               group:
                 description: "Id of the Raft group that holds the volume, a UUID."
                 type: string

@@ -26,12 +26,6 @@ import java.util.List;
 @RecordBuilder
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 @ValidationRule(
-        value = "!has(self.encryption) || has(oldSelf.encryption) || self.isolation == 'Dedicated'",
-        message =
-                "can be added later only if isolation is Dedicated: make an encrypted Volume, and copy the data or restore a backup into it",
-        fieldPath = ".encryption",
-        reason = "FieldValueForbidden")
-@ValidationRule(
         value =
                 "!has(oldSelf.objectLock) || !oldSelf.objectLock.enabled || has(self.objectLock) && self.objectLock.enabled",
         message = "cannot be disabled: versions may be locked",
@@ -117,7 +111,7 @@ public record VolumeSpec(
         Boolean deduplication,
 
         @JsonPropertyDescription(
-                "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added later if isolation is Dedicated. Removing it decrypts the volume and its clones.")
+                "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added while the volume is in use, unless it shares both its group and data with a clone. Removing it decrypts the volume and its clones.")
         Encryption encryption,
 
         @JsonPropertyDescription(

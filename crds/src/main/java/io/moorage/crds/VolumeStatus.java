@@ -24,6 +24,9 @@ public record VolumeStatus(
         @JsonPropertyDescription("Id of the Raft group that holds the volume, a UUID.")
         String group,
 
+        @JsonPropertyDescription("Id of the shared Raft group that the volume left when it was encrypted.")
+        String formerGroup,
+
         @JsonPropertyDescription("Name of the storage node that leads the group. Absent if there is no leader.")
         String leader,
 

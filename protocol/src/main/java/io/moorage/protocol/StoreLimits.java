@@ -13,6 +13,9 @@ public final class StoreLimits {
     /** The first store format in which a group can be encrypted. */
     public static final int ENCRYPTION_FORMAT = 7;
 
+    /** The first store format in which a volume can migrate to another group. */
+    public static final int MIGRATION_FORMAT = 8;
+
     /** Fits a bucket name and an S3 key of 1024 bytes, and the longer keys of uploads under way. */
     public static final int MAX_KEY_BYTES = 1280;
 

@@ -3,6 +3,7 @@ package io.moorage.testkit;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Finds files of storage nodes and damages them as bad disks and crashes do. */
 public final class DiskDamage {
@@ -74,5 +76,20 @@ public final class DiskDamage {
                 }
             }
         }
+    }
+
+    /** Returns the files below a directory that contain any of some ASCII texts. */
+    public static List<Path> filesWith(Path directory, String... texts) throws IOException {
+        List<Path> found = new ArrayList<>();
+        for (Path file : find(directory, name -> !name.startsWith("librocksdb"))) {
+            try {
+                if (Stream.of(texts).anyMatch(Files.readString(file, StandardCharsets.ISO_8859_1)::contains)) {
+                    found.add(file);
+                }
+            } catch (NoSuchFileException e) {
+                // A node has deleted it meanwhile.
+            }
+        }
+        return found;
     }
 }

@@ -81,6 +81,42 @@ final class KeyCommands {
         return volume;
     }
 
+    /** Changes the encryption of a volume, and prints its state. */
+    private static ExitCode change(Session session, String name, Map<String, Object> encryption) throws IOException {
+        JsonNode volume = session.client()
+                .send(ApiRequest.of("PATCH", VolumeCommands.path(name)).json(Map.of("encryption", encryption)));
+        session.printAnswer(
+                volume,
+                "volume " + name + ": " + volume.at("/encryption/message").asText()
+                        + VolumeCommands.checkAgain(session, name));
+        return ExitCode.DONE;
+    }
+
+    @Command(name = "encrypt", description = "Encrypts an existing volume in the background. It stays in use.")
+    static final class Encrypt extends CliCommand {
+        @Parameters(paramLabel = "NAME", description = "name of the volume")
+        private String name;
+
+        @Option(
+                names = "--key-secret",
+                paramLabel = "SECRET",
+                description = "Secret with the key (default: a new key in the Secret NAME-key of the local cluster)")
+        private String secret;
+
+        @Override
+        protected ExitCode run() throws IOException {
+            if (session.client().get(VolumeCommands.path(name)).has("encryption")) {
+                throw Failure.of(
+                        ExitCode.CONFLICT,
+                        "volume " + name + " has a key already; `moorage volume rotate-key " + name + "` replaces it");
+            }
+            if (secret == null) {
+                createSecret(session, secretOf(name));
+            }
+            return change(session, name, Map.of("keySecret", secret == null ? secretOf(name) : secret));
+        }
+    }
+
     @Command(
             name = "rotate-key",
             description = "Replaces the data key of an encrypted volume, and rewrites its data in the background.")
@@ -103,15 +139,10 @@ final class KeyCommands {
             if (secret != null && session.remoteApi().isEmpty()) {
                 createSecret(session, secret);
             }
-            Map<String, Object> change =
-                    secret == null ? Map.of("keyGeneration", generation + 1) : Map.of("keySecret", secret);
-            JsonNode volume = session.client()
-                    .send(ApiRequest.of("PATCH", VolumeCommands.path(name)).json(Map.of("encryption", change)));
-            session.printAnswer(
-                    volume,
-                    "volume " + name + ": " + volume.at("/encryption/message").asText()
-                            + VolumeCommands.checkAgain(session, name));
-            return ExitCode.DONE;
+            return change(
+                    session,
+                    name,
+                    secret == null ? Map.of("keyGeneration", generation + 1) : Map.of("keySecret", secret));
         }
     }
 

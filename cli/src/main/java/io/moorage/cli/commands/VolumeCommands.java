@@ -35,6 +35,7 @@ import picocli.CommandLine.Parameters;
             VolumeCommands.Update.class,
             AnalyzeCommand.class,
             VolumeCommands.Unreadable.class,
+            KeyCommands.Encrypt.class,
             KeyCommands.Rotate.class,
             KeyCommands.Erase.class,
             VolumeCommands.Rm.class

@@ -8,6 +8,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.rpc.ChangeCalls;
 import io.moorage.client.rpc.GroupCalls;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.AwaitResponse;
 import io.moorage.protocol.v1.ChangesRequest;
@@ -226,12 +227,20 @@ public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, V
                 .setPrefix(query.prefix())
                 .setLimit(query.limit())
                 .setKeysOnly(query.keysOnly())
-                .setMinVersion(calls.seen(volume.group()))
                 .setFromOldest(query.after().isEmpty());
         query.after()
                 .ifPresent(
                         position -> request.setAfterVersion(position.version()).setAfterOrdinal(position.ordinal()));
-        ChangesResponse answer = changes.changes(volume.group(), request.build(), wait, CallOptions.DEFAULT_DEADLINE);
+        ChangesResponse answer = calls.redirects()
+                .follow(
+                        volume.group(),
+                        volume.id(),
+                        wait.plus(CallOptions.DEFAULT_DEADLINE),
+                        group -> changes.changes(
+                                group,
+                                request.setMinVersion(calls.seen(group)).build(),
+                                wait,
+                                CallOptions.DEFAULT_DEADLINE));
         return new ChangeSet(
                 answer.getChangesList(),
                 new Position(answer.getNextVersion(), answer.getNextOrdinal()),
@@ -241,13 +250,13 @@ public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, V
 
     @Override
     public AwaitResponse await(long version, CallOptions call) {
-        return calls.await(volume.group(), version, call);
+        return calls.await(home(), version, call);
     }
 
     @Override
     public ReadLogResponse log(long fromVersion, int limit, CallOptions call) {
         return calls.readLog(
-                volume.group(),
+                home(),
                 ReadLogRequest.newBuilder()
                         .setVolumeId(volume.id())
                         .setFromVersion(fromVersion)
@@ -259,7 +268,7 @@ public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, V
     public Optional<LoggedCommand> logged(long version, CallOptions call) {
         return calls
                 .readLog(
-                        volume.group(),
+                        home(),
                         ReadLogRequest.newBuilder()
                                 .setVolumeId(volume.id())
                                 .setFromVersion(version)
@@ -269,6 +278,10 @@ public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, V
                 .getCommandsList()
                 .stream()
                 .findFirst();
+    }
+
+    private GroupId home() {
+        return calls.redirects().current(volume).group();
     }
 
     /** Reads are strong by default, whatever the default of the volume is. */

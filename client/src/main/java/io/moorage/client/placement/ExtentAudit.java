@@ -13,6 +13,7 @@ import io.moorage.protocol.Lenders;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentOwner;
 import io.moorage.protocol.v1.HoldExtents;
@@ -104,11 +105,19 @@ public final class ExtentAudit {
         // Read after the owners: otherwise a volume that was created in between would be taken for a deleted one.
         ListVolumesResponse state = volumes(home);
         Findings findings = Findings.NONE;
+        if (state.hasImporting()) {
+            return findings;
+        }
         Map<GroupId, Set<Long>> ownersIn = new HashMap<>();
         for (Map.Entry<GroupId, List<ExtentOwner>> group : owners.entrySet()) {
             for (ExtentOwner owner : group.getValue()) {
                 boolean exists = state.getVolumesList().stream().anyMatch(v -> v.getOwnerId() == owner.getId());
-                if (exists) {
+                Optional<Emigrant> emigrant = state.getEmigrantsList().stream()
+                        .filter(left -> left.getOwnerId() == owner.getId())
+                        .findFirst();
+                if (emigrant.isPresent()) {
+                    handOver(group.getKey(), owner, emigrant.get());
+                } else if (exists) {
                     ownersIn.computeIfAbsent(group.getKey(), id -> new HashSet<>())
                             .add(owner.getId());
                 } else {
@@ -133,6 +142,17 @@ public final class ExtentAudit {
         return findings;
     }
 
+    /** Tells a data group the new home of a volume that has migrated, so that the audits of that group cover its extents. */
+    private void handOver(GroupId group, ExtentOwner owner, Emigrant emigrant) {
+        if (mends) {
+            HoldExtents.Builder hold = HoldExtents.newBuilder()
+                    .setOwner(owner.toBuilder()
+                            .setHomeGroupId(emigrant.getTargetGroupId())
+                            .setMigrations(emigrant.getMigrations()));
+            calls.submit(group, Command.newBuilder().setHoldExtents(hold).build(), CallOptions.DEFAULT);
+        }
+    }
+
     /** Audits one volume, and those from which it borrows extents. */
     public Findings audit(ClusterSnapshot cluster, VolumeRef ref) {
         Findings findings = Findings.NONE;
@@ -153,7 +173,9 @@ public final class ExtentAudit {
         Set<GroupId> groups = new HashSet<>(owning);
         ColdPlaces.inGroups(volume)
                 .forEach(placement -> groups.add(cluster.current(GroupId.of(placement.getGroupId()))));
-        return groups.isEmpty() ? Findings.NONE : new VolumeAudit(cluster, home, volume, groups).run();
+        return groups.isEmpty() || volume.getMigration().getSealed()
+                ? Findings.NONE
+                : new VolumeAudit(cluster, home, volume, groups).run();
     }
 
     private ListVolumesResponse volumes(GroupId home) {

@@ -96,6 +96,17 @@ public final class Relocation {
         return moved;
     }
 
+    /**
+     * Copies extents that a home group stores under the volume's id to the volume's owner id in the same group. They then stay valid when
+     * the volume migrates.
+     */
+    void holdInPlace(ClusterSnapshot cluster, GroupSnapshot home, Volume volume, long maxBytes)
+            throws InterruptedException {
+        if (mayMove()) {
+            new VolumeMove(cluster, home.id(), volume, home, home).run(maxBytes);
+        }
+    }
+
     private boolean mayMove() {
         return bytesPerSecond.getAsLong() > 0;
     }
@@ -192,8 +203,9 @@ public final class Relocation {
 
         private boolean isIn(GroupId group, StoredExtent extent) {
             return extent.hasPlace()
-                    ? cluster.current(GroupId.of(extent.getPlace().getGroupId()))
-                            .equals(group)
+                    ? from != to
+                            && cluster.current(GroupId.of(extent.getPlace().getGroupId()))
+                                    .equals(group)
                     : home.equals(group);
         }
 

@@ -138,6 +138,7 @@ public final class ExtentCalls {
                 .setHomeGroupId(home.toBytes())
                 .setVolumeId(volume.getId())
                 .setVolumeName(volume.getSpec().getName())
+                .setMigrations(volume.getMigrations())
                 .build();
     }
 

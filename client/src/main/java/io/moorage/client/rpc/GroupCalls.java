@@ -1,5 +1,6 @@
 package io.moorage.client.rpc;
 
+import com.google.protobuf.ByteString;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
@@ -13,6 +14,9 @@ import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ErrorDetail;
+import io.moorage.protocol.v1.ExportRequest;
+import io.moorage.protocol.v1.ExportResponse;
+import io.moorage.protocol.v1.Failure;
 import io.moorage.protocol.v1.ListRequest;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ListVersionsRequest;
@@ -40,6 +44,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -60,6 +65,8 @@ import java.util.function.ToLongFunction;
  * <p><b>Exactly once.</b> A command carries an id from {@link ClientSession}. If an attempt may have been applied and a
  * later one fails, the exception says so ({@link MoorageException#mayHaveTakenEffect}).
  *
+ * <p><b>Migrations.</b> A call about a volume that has left its group follows it, see {@link Redirects}.
+ *
  * <p><b>Read your writes.</b> The client remembers the latest version of each group that it has seen. Eventual reads
  * wait for it, so that they never go back in time.
  */
@@ -68,6 +75,7 @@ public final class GroupCalls implements AutoCloseable {
 
     private final NodeCalls calls;
     private final GroupDirectory directory;
+    private final Redirects redirects;
     private final Map<GroupId, ClientSession> sessions = new ConcurrentHashMap<>();
     /** Latest version seen of each group. */
     private final Map<GroupId, AtomicLong> seen = new ConcurrentHashMap<>();
@@ -75,6 +83,7 @@ public final class GroupCalls implements AutoCloseable {
     public GroupCalls(NodeChannels channels, GroupDirectory directory) {
         this.calls = new NodeCalls(channels);
         this.directory = directory;
+        this.redirects = directory.redirects();
     }
 
     /**
@@ -93,29 +102,45 @@ public final class GroupCalls implements AutoCloseable {
 
     /** Applies a command once. @throws MoorageException also if the group refuses the command */
     public Result submit(GroupId group, Command command, CallOptions options) {
+        // A group to which the volume has migrated has a copy of this session.
         ClientSession session = options.idempotencyKey()
                 .map(ClientSession::new)
                 .orElseGet(() -> sessions.computeIfAbsent(group, id -> new ClientSession()));
         try (ClientSession.Request request = session.begin()) {
-            Supplier<Call.Builder> call = () -> Call.newBuilder()
-                    .setSubmit(SubmitRequest.newBuilder()
-                            .setGroupId(group.toBytes())
-                            .setCommand(command.toBuilder().setRequest(request.nextAttempt())));
-            Result result = onLeader(group, options, request::uncertain, call)
-                    .getSubmit()
-                    .getResult();
-            sawVersion(group, result.getVersion());
-            if (result.hasFailure()) {
-                throw new MoorageException(
-                        result.getFailure().getCode(),
-                        result.getFailure().getMessage(),
-                        result.getFailure().getCurrentVersion(),
-                        false,
-                        Duration.ZERO,
-                        null);
-            }
-            return result;
+            return Redirects.mayFollow(command)
+                    ? redirects.follow(
+                            group,
+                            command.getVolumeId(),
+                            options.deadline(),
+                            at -> apply(at, command, request, options))
+                    : apply(group, command, request, options);
         }
+    }
+
+    private Result apply(GroupId group, Command command, ClientSession.Request request, CallOptions options) {
+        Supplier<Call.Builder> call = () -> Call.newBuilder()
+                .setSubmit(SubmitRequest.newBuilder()
+                        .setGroupId(group.toBytes())
+                        .setCommand(command.toBuilder().setRequest(request.nextAttempt())));
+        Result result =
+                onLeader(group, options, request::uncertain, call).getSubmit().getResult();
+        sawVersion(group, result.getVersion());
+        Failure failure = result.getFailure();
+        if (!failure.getAskGroupId().isEmpty()) {
+            // A replayed redirect stands for the result of an attempt that was applied before the volume left.
+            throw new Redirects.Redirect(failure.getAskGroupId(), failure.getMessage(), result.getReplayed());
+        }
+        if (result.hasFailure()) {
+            boolean isUnknown = failure.getCode() == ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN;
+            throw new MoorageException(
+                    failure.getCode(),
+                    failure.getMessage(),
+                    failure.getCurrentVersion(),
+                    isUnknown,
+                    Duration.ZERO,
+                    null);
+        }
+        return result;
     }
 
     /**
@@ -125,60 +150,90 @@ public final class GroupCalls implements AutoCloseable {
      * @param options with a consistency other than UNSPECIFIED, like all methods that read
      */
     public StatResponse stat(GroupId group, StatRequest.Builder request, CallOptions options) {
-        request.setGroupId(group.toBytes()).setConcern(concern(group, options));
         return read(
-                group, options, Call.newBuilder().setStat(request), Answer::getStat, StatResponse::getAppliedVersion);
+                group,
+                request.getVolumeId(),
+                options,
+                (at, concern) ->
+                        Call.newBuilder().setStat(request.setGroupId(at).setConcern(concern)),
+                Answer::getStat,
+                StatResponse::getAppliedVersion);
     }
 
     /** Reads a page of keys. @param request all but its group and concern */
     public ListResponse list(GroupId group, ListRequest.Builder request, CallOptions options) {
-        request.setGroupId(group.toBytes()).setConcern(concern(group, options));
         return read(
-                group, options, Call.newBuilder().setList(request), Answer::getList, ListResponse::getAppliedVersion);
+                group,
+                request.getVolumeId(),
+                options,
+                (at, concern) ->
+                        Call.newBuilder().setList(request.setGroupId(at).setConcern(concern)),
+                Answer::getList,
+                ListResponse::getAppliedVersion);
     }
 
     /** Reads a page of versions. @param request all but its group and concern */
     public ListVersionsResponse listVersions(GroupId group, ListVersionsRequest.Builder request, CallOptions options) {
-        request.setGroupId(group.toBytes()).setConcern(concern(group, options));
         return read(
                 group,
+                request.getVolumeId(),
                 options,
-                Call.newBuilder().setListVersions(request),
+                (at, concern) ->
+                        Call.newBuilder().setListVersions(request.setGroupId(at).setConcern(concern)),
                 Answer::getListVersions,
                 ListVersionsResponse::getAppliedVersion);
     }
 
     /** Reads the group's volumes. @param request all but its group and concern */
     public ListVolumesResponse listVolumes(GroupId group, ListVolumesRequest.Builder request, CallOptions options) {
-        request.setGroupId(group.toBytes()).setConcern(concern(group, options));
         return read(
                 group,
+                request.getId(),
                 options,
-                Call.newBuilder().setListVolumes(request),
+                (at, concern) ->
+                        Call.newBuilder().setListVolumes(request.setGroupId(at).setConcern(concern)),
                 Answer::getListVolumes,
                 ListVolumesResponse::getAppliedVersion);
     }
 
     /** Asks about earlier states of a volume. @param request all but its group and concern */
     public ReadHistoryResponse readHistory(GroupId group, ReadHistoryRequest.Builder request, CallOptions options) {
-        request.setGroupId(group.toBytes()).setConcern(concern(group, options));
         return read(
                 group,
+                request.getVolumeId(),
                 options,
-                Call.newBuilder().setReadHistory(request),
+                (at, concern) ->
+                        Call.newBuilder().setReadHistory(request.setGroupId(at).setConcern(concern)),
                 Answer::getReadHistory,
                 ReadHistoryResponse::getAppliedVersion);
     }
 
     /** Reads a lease and its keys. @param request all but its group and concern */
     public ReadLeaseResponse lease(GroupId group, ReadLeaseRequest.Builder request, CallOptions options) {
-        request.setGroupId(group.toBytes()).setConcern(concern(group, options));
         return read(
                 group,
+                request.getVolumeId(),
                 options,
-                Call.newBuilder().setReadLease(request),
+                (at, concern) ->
+                        Call.newBuilder().setReadLease(request.setGroupId(at).setConcern(concern)),
                 Answer::getReadLease,
                 ReadLeaseResponse::getAppliedVersion);
+    }
+
+    /** Reads the next records of a volume that migrates, linearizably. @param request all but its group */
+    public ExportResponse export(GroupId group, ExportRequest.Builder request) {
+        request.setGroupId(group.toBytes());
+        return onLeader(
+                        group,
+                        CallOptions.DEFAULT,
+                        null,
+                        () -> Call.newBuilder().setExport(request))
+                .getExport();
+    }
+
+    /** Returns what this client knows of volumes that have migrated. */
+    public Redirects redirects() {
+        return redirects;
     }
 
     /** Reads committed commands from the leader's log. @param request all but its group */
@@ -214,17 +269,21 @@ public final class GroupCalls implements AutoCloseable {
     }
 
     private <T> T read(
-            GroupId group,
+            GroupId home,
+            long volume,
             CallOptions options,
-            Call.Builder call,
+            BiFunction<ByteString, ReadConcern, Call.Builder> request,
             Function<Answer, T> response,
             ToLongFunction<T> appliedVersion) {
-        Answer answer = options.consistency() == Consistency.CONSISTENCY_EVENTUAL
-                ? onAnyReplica(group, options, call)
-                : onLeader(group, options, null, () -> call);
-        T result = response.apply(answer);
-        sawVersion(group, appliedVersion.applyAsLong(result));
-        return result;
+        return redirects.follow(home, volume, options.deadline(), group -> {
+            Call.Builder call = request.apply(group.toBytes(), concern(group, options));
+            Answer answer = options.consistency() == Consistency.CONSISTENCY_EVENTUAL
+                    ? onAnyReplica(group, options, call)
+                    : onLeader(group, options, null, () -> call);
+            T result = response.apply(answer);
+            sawVersion(group, appliedVersion.applyAsLong(result));
+            return result;
+        });
     }
 
     /** Returns the latest version of the group that this client has seen; 0 if none. */
@@ -253,6 +312,7 @@ public final class GroupCalls implements AutoCloseable {
                     return attempt(leader.get(), call.get(), backoff, () -> isReplaced(group, leader.get()));
                 } catch (CallFailure e) {
                     last = e.detail();
+                    Redirects.check(last);
                     if (onUncertain != null && !last.getNotApplied()) {
                         uncertain = true;
                         onUncertain.run();
@@ -321,6 +381,7 @@ public final class GroupCalls implements AutoCloseable {
                     return attempt(member, call, backoff, () -> false);
                 } catch (CallFailure e) {
                     last = e.detail();
+                    Redirects.check(last);
                     if (!CallFailure.isTransient(last.getCode())) {
                         throw failure(last, false, e);
                     }

@@ -49,6 +49,7 @@ public final class GroupDirectory {
     private record Candidate(long term, Route route) {}
 
     private final ClusterAdmin admin;
+    private final Redirects redirects = new Redirects(this::current);
     /** Guards all writes; readers use the volatile maps without it. */
     private final Object refreshing = new Object();
 
@@ -66,6 +67,11 @@ public final class GroupDirectory {
 
     public GroupDirectory(ClusterAdmin admin) {
         this.admin = admin;
+    }
+
+    /** Returns what this client knows of volumes that have migrated. */
+    public Redirects redirects() {
+        return redirects;
     }
 
     /** Returns a group's route; empty if no node that answers has a replica. */

@@ -66,16 +66,21 @@ final class ExtentPlacement {
     }
 
     /** Chooses a group for the next extents of a volume. */
-    Place choose(VolumeRef volume, CallOptions options) {
+    Place choose(VolumeRef named, CallOptions options) {
+        Volume state = describe(named, options);
+        VolumeRef volume = directory.redirects().current(named);
         directory.checkUnlockable(volume.group());
         ClusterSnapshot cluster = directory.recentSnapshot();
         Optional<GroupSnapshot> home = cluster.group(volume.group());
-        if (home.filter(GroupSnapshot::knowsDataGroups).isEmpty()) {
-            return new Place(volume, Optional.empty(), StoreLimits.EXTENT_BYTES);
-        }
-        Place atHome = new Place(volume, Optional.empty(), StoreLimits.MAX_EXTENT_BYTES);
-        Volume state = describe(volume, options);
-        List<GroupSnapshot> candidates = state.getOwnerId() == 0
+        boolean knowsDataGroups = home.filter(GroupSnapshot::knowsDataGroups).isPresent();
+        // A command that names extents without their group cannot follow a volume that migrates.
+        Place atHome = state.hasMigration() || !volume.equals(named)
+                ? Place.held(volume.group(), volume, state)
+                : new Place(
+                        volume,
+                        Optional.empty(),
+                        knowsDataGroups ? StoreLimits.MAX_EXTENT_BYTES : StoreLimits.EXTENT_BYTES);
+        List<GroupSnapshot> candidates = !knowsDataGroups || state.getOwnerId() == 0
                 ? List.of()
                 : cluster.ledGroups().stream()
                         .filter(group -> takes(group, home.get(), home.get().replicasOf(state)))

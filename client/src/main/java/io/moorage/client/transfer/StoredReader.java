@@ -118,7 +118,7 @@ public final class StoredReader implements ExtentDecoder.Source {
                 pieces,
                 members.computeIfAbsent(place.group(), this::members),
                 channels,
-                place.equals(volume) ? minVersion : 0);
+                place.id() == volume.id() ? minVersion : 0);
         // Queued before it starts, so that its memory is released even if starting fails.
         reads.add(read);
         read.start();
@@ -150,11 +150,12 @@ public final class StoredReader implements ExtentDecoder.Source {
 
     /** The group that stores an extent, and the volume's id there. */
     private VolumeRef place(Extent extent) {
+        VolumeRef home = directory.redirects().current(volume);
         if (extent.getOwnerId() == 0) {
-            return volume;
+            return home;
         }
         GroupId group =
-                extent.getGroupId().isEmpty() ? volume.group() : directory.current(GroupId.of(extent.getGroupId()));
+                extent.getGroupId().isEmpty() ? home.group() : directory.current(GroupId.of(extent.getGroupId()));
         return new VolumeRef(volume.name(), group, extent.getOwnerId(), volume.consistency());
     }
 }

@@ -35,6 +35,7 @@ import io.moorage.operator.cluster.certificates.ClusterCertificates.CertificateR
 import io.moorage.operator.cluster.groups.ExtentTasks;
 import io.moorage.operator.cluster.groups.GroupManager;
 import io.moorage.operator.cluster.groups.GroupTasks;
+import io.moorage.operator.cluster.groups.MigrationTasks;
 import io.moorage.operator.cluster.resources.Applier;
 import io.moorage.operator.cluster.resources.Applier.ApplyAction;
 import io.moorage.operator.cluster.resources.Applier.ApplyResult;
@@ -131,6 +132,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     private final GroupManager groupManager;
     private final ExtentTasks extentTasks;
     private final KeyTasks keyTasks;
+    private final MigrationTasks migrationTasks;
     private final DeletedVolumes deletedVolumes;
     private final ScrubSchedule scrubs;
     private final ColdTierTasks coldTier;
@@ -162,6 +164,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         this.groupTasks = groupTasks;
         this.groupManager = new GroupManager(groupTasks, events);
         this.extentTasks = new ExtentTasks(groupTasks, clock);
+        this.migrationTasks = new MigrationTasks(groupTasks, events, clock);
         this.keyTasks = new KeyTasks(kubernetes, events, clock);
         this.deletedVolumes = deletedVolumes;
         this.scrubs = new ScrubSchedule(events);
@@ -322,6 +325,8 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                         round.plan::isObsolete,
                         isUpdating,
                         (subject, task) -> groupTasks.startSlow(subject, "managing them", task, () -> {})));
+        round.keysChange |= migrationTasks.run(
+                round.cluster, client, round.snapshot, () -> informers.get(round.cluster, Volume.class), isUpdating);
     }
 
     private void replaceDisk(ClusterRound round, DiskReplacement replacement, KubernetesClient kubernetes) {

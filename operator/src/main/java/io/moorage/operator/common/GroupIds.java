@@ -8,6 +8,7 @@ import io.moorage.protocol.GroupId;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
@@ -45,12 +46,24 @@ public final class GroupIds {
                                 current(ofPool(cluster, replicas, ordinal)).equals(group)));
     }
 
-    /** Whether a volume needs a group of its own. Encryption implies that, unless the volume has adopted data in another group. */
+    /** Whether a volume needs a group of its own. Encryption implies that, unless the volume is in another group already. */
     public static boolean isDedicated(Volume volume) {
         return volume.getSpec().isolation() == Isolation.DEDICATED
-                || volume.getSpec().encryption() != null
-                        && ofDedicated(volume)
-                                .equals(named("volume/" + volume.getMetadata().getUid()));
+                || volume.getSpec().encryption() != null && ofDedicated(volume).equals(ofUid(volume));
+    }
+
+    /** The group to which a volume has to migrate, because it is to be encrypted and shares its group. Empty for all others. */
+    public Optional<GroupId> migrationTarget(HasMetadata cluster, Volume volume) {
+        boolean migrates = volume.getSpec().encryption() != null
+                && volume.getStatus() != null
+                && volume.getStatus().volumeId() != null
+                && !ofDedicated(volume).equals(ofUid(volume))
+                && isOfPool(cluster, current(ofDedicated(volume)));
+        return migrates ? Optional.of(current(ofUid(volume))) : Optional.empty();
+    }
+
+    private static GroupId ofUid(Volume volume) {
+        return named("volume/" + volume.getMetadata().getUid());
     }
 
     /**
@@ -60,7 +73,7 @@ public final class GroupIds {
     public static GroupId ofDedicated(Volume volume) {
         return volume.getStatus() != null && volume.getStatus().group() != null
                 ? GroupId.parse(volume.getStatus().group())
-                : named("volume/" + volume.getMetadata().getUid());
+                : ofUid(volume);
     }
 
     private static GroupId named(String name) {

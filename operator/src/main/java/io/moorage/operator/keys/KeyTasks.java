@@ -28,6 +28,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -138,13 +139,14 @@ public final class KeyTasks {
                         || isWanted && complete == 0);
     }
 
-    /** The Volumes that are in a group, will be created there, or will adopt data there; oldest first. */
+    /** The Volumes that are in a group, will be created there, migrate there, or will adopt data there; oldest first. */
     private static List<Volume> volumesOf(
             StorageCluster cluster, ClusterSnapshot snapshot, GroupSnapshot group, List<Volume> all) {
         GroupIds ids = GroupIds.recovered(cluster, snapshot.successors());
         return all.stream()
                 .filter(volume -> hasGroup(volume)
                         ? ids.current(GroupId.parse(volume.getStatus().group())).equals(group.id())
+                                || ids.migrationTarget(cluster, volume).equals(Optional.of(group.id()))
                         : group.keys().keeps(volume.getMetadata().getName()))
                 .sorted(Comparator.comparing(
                                 (Volume volume) -> volume.getMetadata().getCreationTimestamp())

@@ -65,6 +65,10 @@ final class SnapshotLifecycle {
                     Optional.empty());
         }
 
+        SnapshotStep at(PinLocation place) {
+            return new SnapshotStep(next, ready, readiness, pin, Optional.of(place));
+        }
+
         SnapshotStatus status(Snapshot snapshot, Instant now) {
             SnapshotStatus previous = snapshot.getStatus();
             SnapshotStatusBuilder status =
@@ -141,7 +145,16 @@ final class SnapshotLifecycle {
         if (current == null || current.volumeId() == null) {
             return SnapshotStep.notReady(NextRound.ROUTINE, "VolumeNotReady", name + " has not been created yet");
         }
-        if (!Objects.equals(current.volumeId(), status.volumeId()) || !isSameGroup(current.group(), status, clusters)) {
+        boolean hasSameId = Objects.equals(current.volumeId(), status.volumeId());
+        if (hasSameId
+                && current.formerGroup() != null
+                && !current.group().equals(status.group())
+                && isSameGroup(current.formerGroup(), status, clusters)) {
+            // The pin has migrated with its volume.
+            return SnapshotStep.ready(Optional.empty())
+                    .at(new PinLocation(status.cluster(), current.group(), current.volumeId()));
+        }
+        if (!hasSameId || !isSameGroup(current.group(), status, clusters)) {
             return SnapshotStep.notReady(
                     NextRound.ROUTINE,
                     "VolumeReplaced",
@@ -262,6 +275,7 @@ final class SnapshotLifecycle {
                                         GroupIds.recovered(cluster).current(GroupId.parse(status.group())))))
                         .filter(group -> group.hasLeader() && group.volumesKnown())
                         .filter(group -> group.volume(status.volumeId()).isEmpty())
+                        .filter(group -> !group.isMigrated(status.volumeId()))
                         .isPresent();
     }
 

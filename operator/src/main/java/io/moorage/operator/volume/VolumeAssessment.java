@@ -77,7 +77,7 @@ record VolumeAssessment(
             GroupVolumes group,
             io.moorage.protocol.v1.Volume volume,
             Optional<Explanation> progressing) {
-        Optional<Explanation> notReady = notReady(resource, group);
+        Optional<Explanation> notReady = notReady(group, volume);
         return new VolumeAssessment(
                 Optional.of(group),
                 Optional.of(volume),
@@ -95,7 +95,15 @@ record VolumeAssessment(
         return new VolumeAssessment(group, volume, ready, readiness, progressing, degraded.or(() -> why), next);
     }
 
-    private static Optional<Explanation> notReady(Volume resource, GroupVolumes group) {
+    private static Optional<Explanation> notReady(GroupVolumes group, io.moorage.protocol.v1.Volume volume) {
+        if (volume.getMigration().getSealed()) {
+            return Optional.of(
+                    new Explanation(
+                            VolumeEncryption.MIGRATING,
+                            "requests wait until group "
+                                    + GroupId.of(volume.getMigration().getTargetGroupId())
+                                    + " has taken it over; see status.groups of the StorageCluster if that takes more than seconds"));
+        }
         return group.hasLeader() && group.volumesKnown()
                 ? Optional.empty()
                 : Optional.of(new Explanation(
@@ -106,7 +114,7 @@ record VolumeAssessment(
     private static Optional<Explanation> degraded(
             Volume resource, StorageCluster cluster, GroupVolumes group, io.moorage.protocol.v1.Volume volume) {
         List<Explanation> all = new ArrayList<>();
-        VolumeEncryption.problem(resource, cluster, group).ifPresent(all::add);
+        VolumeEncryption.problem(resource, cluster, group, volume).ifPresent(all::add);
         group.cluster().problemOfData(volume).ifPresent(problem -> all.add(new Explanation("DataNotReady", problem)));
         int desired = desiredMembers(cluster, group);
         otherNumberOfReplicas(resource, cluster, group, volume).ifPresent(all::add);

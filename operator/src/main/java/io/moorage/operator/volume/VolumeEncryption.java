@@ -1,6 +1,8 @@
 package io.moorage.operator.volume;
 
 import io.moorage.client.cluster.GroupKeys;
+import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.placement.VolumeMigration;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
@@ -14,6 +16,7 @@ import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.keys.KeySources;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.operator.volume.VolumeLocator.VolumeLocation;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.KeyRing;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -21,17 +24,14 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
 
-/** What the keys of its group mean for a volume. {@code KeyTasks} changes them. Pure. */
+/** What the keys of its group mean for a volume. {@code KeyTasks} changes them, and {@code MigrationTasks} takes the volume out of a shared group. Pure. */
 final class VolumeEncryption {
     static final String KEY_UNAVAILABLE = "KeyUnavailable";
-
-    private static final Explanation SHARED_GROUP = new Explanation(
-            "SharedGroup",
-            "spec.encryption is set, but the data of this name is in a Raft group with other volumes; remove the field, and copy the data into an encrypted Volume of another name");
+    static final String MIGRATING = "Migrating";
 
     private VolumeEncryption() {}
 
-    /** Keeps a new Volume with spec.encryption from being created or adopted until its group is encrypted. */
+    /** Keeps a new Volume with spec.encryption from being created or adopted until its group is encrypted. Data in a shared group is adopted at once, and migrates. */
     static Optional<VolumeAssessment> awaitGroup(Volume resource, StorageCluster cluster, VolumeLocation location) {
         GroupVolumes group = null;
         if (location instanceof VolumeLocation.Assigned assigned) {
@@ -39,17 +39,14 @@ final class VolumeEncryption {
         } else if (location instanceof VolumeLocation.Existing existing) {
             group = existing.group();
         }
-        if (group == null || resource.getSpec().encryption() == null) {
+        if (group == null || resource.getSpec().encryption() == null || hasToMigrate(resource, cluster, group)) {
             return Optional.empty();
         }
         GroupKeys keys = group.group().keys();
         if (keys.ring().getCompleteGeneration() > 0 && keys.activeGeneration() > 0) {
             return Optional.empty();
         }
-        Optional<Explanation> problem = problem(resource, cluster, group);
-        if (problem.equals(Optional.of(SHARED_GROUP))) {
-            return problem.map(VolumeAssessment::unavailable);
-        }
+        Optional<Explanation> problem = keyProblem(group.group());
         return Optional.of(
                 problem.isPresent()
                         ? VolumeAssessment.creating(group, NextRound.AFTER_BACK_OFF, problem.get())
@@ -74,14 +71,31 @@ final class VolumeEncryption {
     }
 
     /** Why the volume cannot be encrypted, or would stay locked after a restart of its nodes. */
-    static Optional<Explanation> problem(Volume resource, StorageCluster cluster, GroupVolumes group) {
-        GroupKeys keys = group.group().keys();
-        if (resource.getSpec().encryption() != null
-                && !keys.exist()
-                && GroupIds.recovered(cluster).isOfPool(cluster, group.id())) {
-            return Optional.of(SHARED_GROUP);
+    static Optional<Explanation> problem(
+            Volume resource, StorageCluster cluster, GroupVolumes group, io.moorage.protocol.v1.Volume stored) {
+        if (!hasToMigrate(resource, cluster, group)) {
+            return keyProblem(group.group());
         }
-        return Optional.of(keys.notes().getProblem())
+        if (VolumeMigration.sharesData(stored)) {
+            return Optional.of(new Explanation(
+                    "SharesData",
+                    "spec.encryption is set, but the volume shares data with a clone or a former bucket, and cannot leave their Raft"
+                            + " group; delete those with their data, or copy the files into an encrypted Volume"));
+        }
+        return GroupIds.recovered(cluster)
+                .migrationTarget(cluster, resource)
+                .flatMap(group.cluster()::group)
+                .flatMap(VolumeEncryption::keyProblem);
+    }
+
+    private static boolean hasToMigrate(Volume resource, StorageCluster cluster, GroupVolumes group) {
+        return resource.getSpec().encryption() != null
+                && !group.group().keys().exist()
+                && GroupIds.recovered(cluster).isOfPool(cluster, group.id());
+    }
+
+    private static Optional<Explanation> keyProblem(GroupSnapshot group) {
+        return Optional.of(group.keys().notes().getProblem())
                 .filter(problem -> !problem.isEmpty())
                 .map(problem -> new Explanation(KEY_UNAVAILABLE, problem));
     }
@@ -104,10 +118,13 @@ final class VolumeEncryption {
             conditions.set(Moorage.ENCRYPTION_READY, false, assessment.readiness());
         } else {
             GroupVolumes group = assessment.group().orElseThrow();
-            int active = assessment.volume().get().getSpec().getForm().getKeyGeneration();
-            Optional<Explanation> pending = problem(resource, cluster, group)
-                    .or(() -> remainingWork(resource, group, assessment.volume().get())
-                            .map(work -> new Explanation("Rewriting", work)));
+            io.moorage.protocol.v1.Volume stored = assessment.volume().get();
+            int active = stored.getSpec().getForm().getKeyGeneration();
+            Optional<Explanation> pending = problem(resource, cluster, group, stored)
+                    .or(() -> hasToMigrate(resource, cluster, group)
+                            ? Optional.of(new Explanation(MIGRATING, describeMigration(stored)))
+                            : Optional.empty())
+                    .or(() -> remainingWork(resource, group, stored).map(work -> new Explanation("Rewriting", work)));
             next.keyGeneration(active == 0 ? null : active);
             conditions.set(
                     Moorage.ENCRYPTION_READY,
@@ -128,6 +145,17 @@ final class VolumeEncryption {
                 .filter(condition ->
                         status.volumeId() != null && condition.getStatus().equals("False"))
                 .isPresent();
+    }
+
+    private static String describeMigration(io.moorage.protocol.v1.Volume stored) {
+        if (!stored.hasMigration()) {
+            return "it needs a Raft group of its own, which is being created and encrypted";
+        }
+        long extents = VolumeMigration.extentsAtHome(stored);
+        return "it is being copied to group " + GroupId.of(stored.getMigration().getTargetGroupId())
+                + (extents == 0
+                        ? ", which takes over when both groups have all members"
+                        : "; " + extents + " extents are still to be copied at the pace of spec.rebalancing");
     }
 
     private static Optional<String> remainingWork(
@@ -154,6 +182,16 @@ final class VolumeEncryption {
                         stored.getOutdatedExtents(),
                         group.group().description().getKeys().getOutdatedExtents())
                 : stored.getOutdatedExtents();
-        return outdated == 0 ? Optional.empty() : Optional.of(outdated + " extents are still to be rewritten");
+        if (outdated > 0) {
+            return Optional.of(outdated + " extents are still to be rewritten");
+        }
+        return group.cluster().groups().stream()
+                .filter(former -> former.description().getEmigrantsList().stream()
+                                .anyMatch(left -> left.getOwnerId() == stored.getOwnerId() && !left.getPurged())
+                        || stored.getMigrations() > 0
+                                && former.description().getMigratingOwnersList().contains(stored.getOwnerId()))
+                .findFirst()
+                .map(former -> "the replicas of its former group " + former.id()
+                        + " are rewritten one after the other, while all of them are healthy");
     }
 }

@@ -77,7 +77,9 @@ final class VolumeLifecycle {
                     "ClusterNotReady",
                     "StorageCluster " + cluster.getMetadata().getName() + " has not been created yet")));
         }
-        boolean settled = created && StatusConditions.isTrue(status.conditions(), Moorage.READY);
+        boolean settled = created
+                && StatusConditions.isTrue(status.conditions(), Moorage.READY)
+                && !VolumeEncryption.isChanging(status);
         Optional<VolumeCatalog> catalog = created
                 ? catalogs.recent(cluster, settled ? ROUTINE_AGE : CHANGING_AGE)
                 : catalogs.fresh(cluster, status == null ? ROUTINE_AGE : CHANGING_AGE);

@@ -1,5 +1,6 @@
 package io.moorage.operator.volume;
 
+import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.GroupKeys;
 import io.moorage.crds.Moorage;
@@ -12,6 +13,8 @@ import io.moorage.operator.common.GroupIds;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Emigrant;
+import io.moorage.protocol.v1.Migration;
 import java.util.List;
 import java.util.Optional;
 
@@ -81,7 +84,8 @@ final class VolumeLocator {
             if (group.isPresent()) {
                 return status.volumeId() == null
                         ? new VolumeLocation.Assigned(group.get())
-                        : find(status.volumeId(), group.get());
+                        : findMigrated(status.volumeId(), group.get())
+                                .orElseGet(() -> find(status.volumeId(), group.get()));
             }
             if (!catalog.isLost(id)) {
                 return new VolumeLocation.Unavailable(
@@ -98,6 +102,27 @@ final class VolumeLocator {
             }
         }
         return findByName();
+    }
+
+    /** Looks for a volume in the target of its migration, once its source has stopped serving it. */
+    private Optional<VolumeLocation> findMigrated(long volumeId, GroupVolumes source) {
+        Optional<ByteString> left = source.group().description().getEmigrantsList().stream()
+                .filter(emigrant -> emigrant.getVolumeId() == volumeId)
+                .map(Emigrant::getTargetGroupId)
+                .findFirst();
+        Optional<VolumeLocation> found = left.or(() -> source.volume(volumeId)
+                        .map(io.moorage.protocol.v1.Volume::getMigration)
+                        .filter(Migration::getSealed)
+                        .map(Migration::getTargetGroupId))
+                .flatMap(target -> catalog.group(groupIds.current(GroupId.of(target))))
+                .map(target -> find(volumeId, target))
+                .filter(VolumeLocation.Existing.class::isInstance);
+        return found.isEmpty() && left.isPresent()
+                ? Optional.of(new VolumeLocation.Unavailable(
+                        "GroupUnavailable",
+                        "it has migrated to group " + GroupId.of(left.get()) + ", which does not serve it"
+                                + catalog.unreachableNodes()))
+                : found;
     }
 
     /** Looks for a volume that existed before, in the group that held it. */

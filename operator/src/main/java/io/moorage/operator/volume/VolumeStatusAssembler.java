@@ -58,6 +58,13 @@ final class VolumeStatusAssembler {
             VolumeUsage usage = assessment.volume().get().getUsage();
             long coldBytes = ColdPlaces.coldBytes(assessment.volume().get());
             long outdated = assessment.volume().get().getOutdatedExtents();
+            if (assessment.volume().get().getMigrations() > 0
+                    && previous != null
+                    && previous.formerGroup() == null
+                    && previous.volumeId() != null
+                    && !status.group().equals(previous.group())) {
+                status.formerGroup(previous.group());
+            }
             status.outdatedExtents(outdated == 0 ? null : outdated);
             status.volumeId(assessment.volume().get().getId())
                     .entries(usage.getEntries())

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
@@ -24,9 +25,18 @@ import io.fabric8.kubernetes.api.model.rbac.RoleBinding;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.NonDeletingOperation;
 import io.fabric8.kubernetes.client.dsl.RollableScalableResource;
+import io.moorage.client.CallOptions;
+import io.moorage.client.VolumeRef;
+import io.moorage.client.VolumeStore;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.kv.Kv;
+import io.moorage.client.placement.ExtentAudit;
 import io.moorage.crds.ApiSpecBuilder;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.Snapshot;
+import io.moorage.crds.Snapshot.SnapshotStatus;
+import io.moorage.crds.SnapshotSpecBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec.GroupPool;
 import io.moorage.crds.StorageClusterSpec.SelfHealing;
@@ -43,6 +53,7 @@ import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.Encryption;
 import io.moorage.crds.VolumeSpec.Isolation;
 import io.moorage.crds.VolumeSpecBuilder;
+import io.moorage.crds.VolumeStatus;
 import io.moorage.operator.cluster.StorageClusterReconciler.OperatorEnvironment;
 import io.moorage.operator.cluster.certificates.ClusterCertificates;
 import io.moorage.operator.cluster.groups.GroupTasks;
@@ -54,12 +65,16 @@ import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.operator.testing.TimedReconciler;
 import io.moorage.operator.volume.DeletedVolumes;
 import io.moorage.operator.volume.GrpcVolumeOperations;
+import io.moorage.operator.volume.SnapshotReconciler;
 import io.moorage.operator.volume.VolumeCatalogs;
 import io.moorage.operator.volume.VolumeReconciler;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Member;
+import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.DocumentedMetrics;
 import io.moorage.testkit.InProcessCluster;
 import io.moorage.testkit.TestControlPlane;
+import io.moorage.testkit.TestFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -69,7 +84,9 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -122,7 +139,8 @@ class StorageClusterReconcilerTest {
                 clock));
         kubernetes.run(
                 reconciler,
-                new VolumeReconciler(catalogs, kubernetes.noRestores(), kubernetes.sites(null), events, clock));
+                new VolumeReconciler(catalogs, kubernetes.noRestores(), kubernetes.sites(null), events, clock),
+                new SnapshotReconciler(catalogs, events, clock));
     }
 
     private static OperatorEnvironment environment(String image) {
@@ -296,6 +314,119 @@ class StorageClusterReconcilerTest {
                     .as("%s", status())
                     .isEqualTo(environment(newImage).release());
         }
+    }
+
+    /** The client never learns of the new group from the status, so every call follows a redirect or what it has learned from one. */
+    @Test
+    void volumeInSharedGroupIsEncryptedWhileItIsInUse() throws Exception {
+        CallOptions call = CallOptions.DEFAULT.withDeadline(PATIENCE);
+        try (InProcessCluster nodes = InProcessCluster.withoutGroups(directory, "main-node-", 3)) {
+            pods(nodes.serviceAddresses(), true);
+            create(spec -> spec.nodes(3).groups(List.of(new GroupPool(3, 1))));
+            Volume volume = new Volume();
+            volume.setMetadata(new ObjectMetaBuilder().withName("v").build());
+            volume.setSpec(VolumeSpecBuilder.builder()
+                    .clusterRef(new Reference("main"))
+                    .build());
+            kubernetes.create(volume);
+            awaitVolumeCondition(Moorage.READY, "True Available");
+            VolumeRef former = TestControlPlane.reference(nodes.status("v"));
+            VolumeStore files = nodes.client().store(former);
+            Kv keys = nodes.client().kv(former);
+            byte[] large = TestFiles.content(300_000);
+            TestFiles.put(files, "Merger-Plan", large, call);
+            keys.put("password", ByteString.copyFromUtf8("hunter2pass"), Kv.KvPutOptions.DEFAULT, call);
+            long lease = keys.grantLease(Duration.ofHours(1), call).getId();
+            Snapshot snapshot = new Snapshot();
+            snapshot.setMetadata(new ObjectMetaBuilder().withName("before").build());
+            snapshot.setSpec(
+                    SnapshotSpecBuilder.builder().volumeRef(new Reference("v")).build());
+            kubernetes.create(snapshot);
+            long pinned = await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(
+                            () -> kubernetes
+                                    .get(Snapshot.class, "before")
+                                    .getStatus()
+                                    .version(),
+                            Objects::nonNull);
+            keys.delete("password", call);
+            assertThat(DiskDamage.filesWith(directory, "Merger-Plan", "hunter2pass"))
+                    .isNotEmpty();
+
+            createKey();
+            kubernetes
+                    .client()
+                    .resource(kubernetes.get(Volume.class, "v"))
+                    .unlock()
+                    .edit(present -> {
+                        present.setSpec(VolumeSpecBuilder.builder(present.getSpec())
+                                .encryption(new Encryption(new Reference("key"), null, null))
+                                .build());
+                        return present;
+                    });
+            AtomicLong count = new AtomicLong();
+            await().atMost(PATIENCE.multipliedBy(5))
+                    .pollInterval(Duration.ofMillis(20))
+                    .until(() -> {
+                        assertThat(keys.increment("count", 1, call)).isEqualTo(count.incrementAndGet());
+                        return volumeCondition(Moorage.ENCRYPTION_READY).equals("True Encrypted");
+                    });
+
+            VolumeStatus status = kubernetes.get(Volume.class, "v").getStatus();
+            assertThat(status.formerGroup())
+                    .isEqualTo(former.group().toString())
+                    .isNotEqualTo(status.group());
+            assertThat(DiskDamage.filesWith(directory, "Merger-Plan", "hunter2pass"))
+                    .isEmpty();
+            TestFiles.put(files, "later", large, call);
+            assertThat(keys.lease(lease, call)).isPresent();
+            assertThat(TestFiles.get(files, "password", call.withAsOfVersion(pinned)))
+                    .asString()
+                    .isEqualTo("hunter2pass");
+            assertThat(keys.changes(Kv.ChangeQuery.fromOldest(), Duration.ZERO)
+                            .changes()
+                            .get(0)
+                            .getKey())
+                    .isEqualTo("Merger-Plan");
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                SnapshotStatus moved = kubernetes.get(Snapshot.class, "before").getStatus();
+                assertThat(moved.group()).isEqualTo(status.group());
+                assertThat(moved.readyToUse()).isTrue();
+            });
+            // Audits without any grace free nothing that the volume needs.
+            ClusterSnapshot cluster = new ClusterSnapshot(nodes.client().admin().describe(PATIENCE));
+            ExtentAudit audit =
+                    new ExtentAudit(nodes.client().extents(), nodes.client().calls(), Duration.ZERO, true);
+            audit.audit(cluster, former.group());
+            assertThat(audit.audit(cluster, GroupId.parse(status.group())))
+                    .extracting(ExtentAudit.Findings::extents, ExtentAudit.Findings::lost)
+                    .containsExactly(2L, 0L);
+            assertThat(TestFiles.get(files, "Merger-Plan", call)).isEqualTo(large);
+            assertThat(TestFiles.get(files, "later", call)).isEqualTo(large);
+        }
+    }
+
+    private String volumeCondition(String type) {
+        return TestKubernetes.show(
+                Optional.ofNullable(kubernetes.get(Volume.class, "v").getStatus())
+                        .map(VolumeStatus::conditions)
+                        .orElse(List.of()),
+                type);
+    }
+
+    private void awaitVolumeCondition(String type, String expected) {
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(volumeCondition(type)).isEqualTo(expected));
+    }
+
+    private void createKey() {
+        kubernetes.create(new SecretBuilder()
+                .withNewMetadata()
+                .withName("key")
+                .endMetadata()
+                .addToData("masterKey", Base64.getEncoder().encodeToString(new byte[32]))
+                .build());
     }
 
     private String imageOfNodes() {
@@ -523,13 +654,7 @@ class StorageClusterReconcilerTest {
                 .replicas(1)
                 .encryption(new Encryption(new Reference("key"), null, null))
                 .build());
-
-        kubernetes.create(new SecretBuilder()
-                .withNewMetadata()
-                .withName("key")
-                .endMetadata()
-                .addToData("masterKey", Base64.getEncoder().encodeToString(new byte[32]))
-                .build());
+        createKey();
         kubernetes.create(volume);
         await().atMost(PATIENCE)
                 .ignoreExceptions()

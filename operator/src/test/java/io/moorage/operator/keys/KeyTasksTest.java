@@ -42,17 +42,13 @@ import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -260,17 +256,13 @@ class KeyTasksTest {
     }
 
     private List<String> secretsOnDisk() throws IOException {
-        Set<String> found = new HashSet<>();
-        for (Path file : DiskDamage.find(directory, name -> !name.startsWith("librocksdb"))) {
-            try {
-                SECRETS.stream()
-                        .filter(Files.readString(file, StandardCharsets.ISO_8859_1)::contains)
-                        .forEach(found::add);
-            } catch (NoSuchFileException e) {
-                // A node has deleted it meanwhile.
+        List<String> found = new ArrayList<>();
+        for (String secret : SECRETS) {
+            if (!DiskDamage.filesWith(directory, secret).isEmpty()) {
+                found.add(secret);
             }
         }
-        return SECRETS.stream().filter(found::contains).toList();
+        return found;
     }
 
     private void setSecret(String name, ByteString key) {

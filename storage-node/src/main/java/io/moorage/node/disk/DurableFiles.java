@@ -42,6 +42,12 @@ public final class DurableFiles {
         }
     }
 
+    /** Deletes a file. */
+    public static void delete(Path file) throws IOException {
+        Files.delete(file);
+        sync(file.getParent());
+    }
+
     private static void sync(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);

@@ -26,6 +26,7 @@ import io.moorage.node.replica.StateDirectory;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.rpc.PeerClient.PreVote;
+import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
@@ -243,7 +244,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** Returns committed commands of a volume from this replica's log. */
     public ReadLogResponse readLog(UUID group, ReadLogRequest request) {
-        long applied = groups.replica(group).store().position().index();
+        GroupStore.Position applied = groups.replica(group).store().position();
         return LogReader.read(
                 groups.division(group).getRaftLog(), groups.replica(group).logCipher(), applied, request);
     }

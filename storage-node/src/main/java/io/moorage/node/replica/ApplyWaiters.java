@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Callers that wait until a replica has applied a log index, or has changed a volume. {@link #await} blocks; {@link #index} and
+ * Callers that wait until a replica has applied a version, or has changed a volume. {@link #await} blocks; {@link #version} and
  * {@link #change} return futures, of which there are at most {@value #MAX_WAITERS}.
  *
  * <p>Because it knows whether anybody waits, this class also delays the apply thread of a follower ({@link #pause}): entries that
@@ -28,7 +28,7 @@ import java.util.function.LongSupplier;
 public final class ApplyWaiters {
     private static final int MAX_WAITERS = 20_000;
 
-    /** Notified when the applied index changes, and on close. */
+    /** Notified when a log entry is applied, and on close. */
     private final Object progress = new Object();
     /** Guards {@link #present}; notified when a waiter arrives. */
     private final Object arrivals = new Object();
@@ -36,7 +36,7 @@ public final class ApplyWaiters {
     private int present;
     private final long maxPauseNanos;
 
-    private final TreeMap<Long, Set<CompletableFuture<Void>>> byIndex = new TreeMap<>();
+    private final TreeMap<Long, Set<CompletableFuture<Void>>> byVersion = new TreeMap<>();
     private final Map<Long, Set<CompletableFuture<Void>>> byVolume = new HashMap<>();
     private volatile int size;
     private volatile boolean closed;
@@ -47,23 +47,24 @@ public final class ApplyWaiters {
     }
 
     /**
-     * Blocks until an index is applied.
+     * Blocks until a position is applied.
      *
-     * @param applied the applied index
+     * @param position a version or a log index
+     * @param applied the applied one
      * @param deadlineNanos by System.nanoTime()
-     * @throws CallException UNAVAILABLE if the index is not applied by then, or the replica closes
+     * @throws CallException UNAVAILABLE if it is not applied by then, or the replica closes
      */
-    void await(long index, LongSupplier applied, long deadlineNanos) {
-        if (applied.getAsLong() >= index) {
+    void await(long position, LongSupplier applied, long deadlineNanos) {
+        if (applied.getAsLong() >= position) {
             return;
         }
         enter();
         try {
             synchronized (progress) {
-                while (applied.getAsLong() < index) {
+                while (applied.getAsLong() < position) {
                     long left = deadlineNanos - System.nanoTime();
                     if (left <= 0 || closed) {
-                        throw notApplied(index, applied.getAsLong());
+                        throw notApplied(position, applied.getAsLong());
                     }
                     TimeUnit.NANOSECONDS.timedWait(progress, Math.max(left, 1_000_000));
                 }
@@ -76,22 +77,22 @@ public final class ApplyWaiters {
         }
     }
 
-    /** The error for a caller whose index was not applied in time. */
-    public static CallException notApplied(long index, long applied) {
+    /** The error for a caller whose version or log index was not applied in time. */
+    public static CallException notApplied(long position, long applied) {
         return CallException.refused(
                 ErrorCode.ERROR_CODE_UNAVAILABLE,
-                "this replica has applied log index " + applied + ", and the request needs " + index);
+                "this replica has applied the log up to " + applied + ", and the request needs " + position);
     }
 
     /**
-     * Returns a future that completes when an index is applied, or immediately if it already is.
+     * Returns a future that completes when a version is applied, or immediately if it already is.
      *
-     * @param applied the applied index; read after the waiter is registered, so that none is missed
+     * @param applied the applied version; read after the waiter is registered, so that none is missed
      */
-    public CompletableFuture<Void> index(long index, LongSupplier applied) {
+    public CompletableFuture<Void> version(long version, LongSupplier applied) {
         CompletableFuture<Void> waiter = new CompletableFuture<>();
-        add(byIndex, index, waiter);
-        if (applied.getAsLong() >= index) {
+        add(byVersion, version, waiter);
+        if (applied.getAsLong() >= version) {
             waiter.complete(null);
         }
         return waiter;
@@ -137,15 +138,15 @@ public final class ApplyWaiters {
         }
     }
 
-    /** Wakes the waiters of an index that was just applied, and of the volumes that it changed. */
-    void applied(long index, Collection<Long> changedVolumes) {
+    /** Wakes the waiters of the versions up to one that was just applied, and of the volumes that changed. */
+    void applied(long version, Collection<Long> changedVolumes) {
         wakeBlocked();
         if (size == 0) {
             return;
         }
         List<CompletableFuture<Void>> due = new ArrayList<>();
         synchronized (this) {
-            byIndex.headMap(index, true).values().forEach(due::addAll);
+            byVersion.headMap(version, true).values().forEach(due::addAll);
             for (long volume : changedVolumes) {
                 due.addAll(byVolume.getOrDefault(volume, Set.of()));
             }
@@ -158,7 +159,7 @@ public final class ApplyWaiters {
         wakeBlocked();
         List<CompletableFuture<Void>> due = new ArrayList<>();
         synchronized (this) {
-            byIndex.values().forEach(due::addAll);
+            byVersion.values().forEach(due::addAll);
             byVolume.values().forEach(due::addAll);
         }
         due.forEach(waiter -> waiter.complete(null));

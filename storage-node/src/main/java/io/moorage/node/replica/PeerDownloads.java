@@ -113,7 +113,7 @@ final class PeerDownloads {
                     address,
                     checkpoint.getFilesCount(),
                     bytes);
-            return new GroupStore.Position(checkpoint.getTerm(), checkpoint.getIndex(), 0, 0, 0);
+            return new GroupStore.Position(checkpoint.getTerm(), checkpoint.getIndex(), 0, 0, 0, 0);
         } finally {
             try {
                 stub.withDeadlineAfter(5, TimeUnit.SECONDS)

@@ -67,6 +67,7 @@ public final class Replica {
     /** Stamp of the write lock while the state is being replaced; otherwise 0. */
     private final AtomicLong replacementStamp = new AtomicLong();
 
+    private volatile long purgedIndex;
     private volatile GroupStore store;
     private volatile ExtentStore extents;
 
@@ -111,6 +112,7 @@ public final class Replica {
         resources.keys().load(group);
         Files.createDirectories(directory);
         store = stateDirectory.open();
+        purgedIndex = stateDirectory.purgedIndex();
         extents = resources.openExtents(directory.resolve("extents"));
         lifecycle.become(State.SERVING);
         reconciler.open(extents);
@@ -137,14 +139,14 @@ public final class Replica {
         if (outcome.divergence() != null) {
             throw new IOException("this replica's state differs from its leader's: " + outcome.divergence());
         }
-        waiters.applied(index, outcome.changedVolumes());
+        waiters.applied(store.position().version(), outcome.changedVolumes());
         return outcome;
     }
 
     /** Moves the position past a log entry without commands, such as a membership change. */
     public void advance(long term, long index) {
         store.advance(term, index);
-        waiters.applied(index, List.of());
+        waiters.applied(store.position().version(), List.of());
     }
 
     /** Whether log entries may be applied: false after {@link #halt} and {@link #close}. */
@@ -157,15 +159,25 @@ public final class Replica {
     }
 
     /**
-     * Opens a consistent view of the state at or after a log index. Blocks until the index is applied.
+     * Opens a consistent view of the state at or after a version. Blocks until the version is applied.
      *
      * @param deadlineNanos by System.nanoTime()
-     * @throws CallException UNAVAILABLE if the index is not applied by then, or the replica is closed
+     * @throws CallException UNAVAILABLE if the version is not applied by then, or the replica is closed
      */
-    public Reading read(long minIndex, long deadlineNanos) {
+    public Reading read(long minVersion, long deadlineNanos) {
         rate.add(1);
-        waiters.await(minIndex, () -> store.position().index(), deadlineNanos);
+        waiters.await(minVersion, () -> store.position().version(), deadlineNanos);
         return readNow();
+    }
+
+    /** Blocks until a log index is applied. Fails as {@link #read} does. */
+    public void awaitIndex(long index, long deadlineNanos) {
+        waiters.await(index, () -> store.position().index(), deadlineNanos);
+    }
+
+    /** Returns the log index up to which this replica's files have no trace of volumes that have migrated away. */
+    public long purgedIndex() {
+        return purgedIndex;
     }
 
     /** Opens a view of the present state. Blocks while the state is being replaced. */

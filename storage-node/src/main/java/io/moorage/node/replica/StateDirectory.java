@@ -9,6 +9,7 @@ import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.StoreView;
 import io.moorage.protocol.DataKey;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -20,8 +21,9 @@ import java.util.Optional;
  * <pre>
  * state/      the current state
  * incoming/   a copy from another member that is not complete
- * rewritten/  a copy with another key that is not complete
+ * rewritten/  a copy with another key, or without deleted records, that is not complete
  * ready/      a complete copy, which replaces state/ when the state is opened next
+ * purged      log index up to which state and log have no trace of volumes that have migrated away; absent: 0
  * </pre>
  */
 public final class StateDirectory {
@@ -29,6 +31,7 @@ public final class StateDirectory {
     private final Path incoming;
     private final Path ready;
     private final Path rewritten;
+    private final Path purged;
     private final ReplicaResources resources;
     private volatile long keyId;
 
@@ -38,6 +41,7 @@ public final class StateDirectory {
         this.incoming = replica.resolve("incoming");
         this.ready = replica.resolve("ready");
         this.rewritten = replica.resolve("rewritten");
+        this.purged = replica.resolve("purged");
         this.resources = resources;
     }
 
@@ -60,6 +64,7 @@ public final class StateDirectory {
         try (GroupStore store = open(current);
                 StoreView view = store.view()) {
             return view.volumes().size()
+                    + view.importing().stream().count()
                     + view.extentOwners().size()
                     + view.releases(1).size();
         }
@@ -92,9 +97,30 @@ public final class StateDirectory {
     /** Copies the state of a closed replica to ready/ with another key, unless it has that one. @param key empty: decrypts it */
     public void rewrite(Optional<DataKey> key, long reserveBytes) throws IOException {
         open().close();
-        if (keyId == key.map(DataKey::id).orElse(DataKey.PLAIN)) {
-            return;
+        if (keyId != key.map(DataKey::id).orElse(DataKey.PLAIN)) {
+            copy(key, reserveBytes);
         }
+    }
+
+    long purgedIndex() throws IOException {
+        byte[] bytes = Files.exists(purged) ? Files.readAllBytes(purged) : new byte[0];
+        return bytes.length == Long.BYTES ? ByteBuffer.wrap(bytes).getLong() : 0;
+    }
+
+    /**
+     * Replaces the state of a closed replica by a copy, which has no trace of deleted records. A compaction would not do: RocksDB's
+     * manifest keeps the first and last key of files that are long gone.
+     *
+     * @param index up to which the caller has deleted the log
+     */
+    public void purge(long index, Optional<DataKey> key, long reserveBytes) throws IOException {
+        copy(key, reserveBytes);
+        open().close();
+        DurableFiles.write(
+                purged, ByteBuffer.allocate(Long.BYTES).putLong(index).array());
+    }
+
+    private void copy(Optional<DataKey> key, long reserveBytes) throws IOException {
         try {
             try (KeyValueStore source = openRecords(current);
                     KeyValueStore target = RocksKeyValueStore.open(rewritten, resources.rocks())) {

@@ -4,7 +4,7 @@
  *
  * <ul>
  *   <li>{@link io.moorage.node.replica.ReplicaLifecycle}: the states of a replica and their transitions
- *   <li>{@link io.moorage.node.replica.ApplyWaiters}: callers that wait for a log index or a change
+ *   <li>{@link io.moorage.node.replica.ApplyWaiters}: callers that wait for a version or a change
  *   <li>{@link io.moorage.node.replica.ExtentReconciler}: fetches missing extents and frees unreferenced ones
  *   <li>{@link io.moorage.node.replica.PeerDownloads} and {@link io.moorage.node.replica.Checkpoints}: the two ends of a state
  *       transfer

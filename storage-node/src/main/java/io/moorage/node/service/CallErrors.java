@@ -44,6 +44,7 @@ final class CallErrors {
                     .setMessage(refusal.failure().getMessage())
                     .setNotApplied(true)
                     .setHorizon(refusal.failure().getCurrentVersion())
+                    .setAskGroupId(refusal.failure().getAskGroupId())
                     .build();
         }
         if (thrown instanceof ExtentException extent) {

@@ -12,7 +12,6 @@ import io.moorage.node.raft.RaftHost;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.service.GrpcCalls.PacedStream;
 import io.moorage.node.store.command.Refusal;
-import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.ZeroCopyMessages;
@@ -123,7 +122,7 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
             PacedStream<ReadExtentsResponse> stream)
             throws IOException {
         ByteString bytes;
-        try (Replica.Reading reading = replica.read(Versions.indexOf(request.getMinVersion()), deadline)) {
+        try (Replica.Reading reading = replica.read(request.getMinVersion(), deadline)) {
             bytes = reading.view()
                     .inline(request.getVolumeId(), range)
                     .orElseThrow(() -> new ExtentException(
@@ -175,7 +174,7 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
                 throw Refusal.invalid("limit is " + request.getLimit() + "; it must be 1 to " + MAX_LISTED);
             }
             Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
-            try (Replica.Reading reading = replica.read(Versions.indexOf(request.getMinVersion()), deadline)) {
+            try (Replica.Reading reading = replica.read(request.getMinVersion(), deadline)) {
                 return reading.view()
                         .extents(
                                 request.getVolumeId(),

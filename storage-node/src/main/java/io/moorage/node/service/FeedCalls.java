@@ -5,7 +5,6 @@ import io.moorage.node.replica.ApplyWaiters;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.store.ChangesPage;
 import io.moorage.node.store.command.Refusal;
-import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AwaitRequest;
 import io.moorage.protocol.v1.AwaitResponse;
@@ -50,7 +49,7 @@ final class FeedCalls {
         long until = Math.min(
                 System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.getWaitMs()),
                 deadline - TimeUnit.MILLISECONDS.toNanos(200));
-        long needed = Versions.indexOf(Math.max(request.getAfterVersion(), request.getMinVersion()));
+        long needed = Math.max(request.getAfterVersion(), request.getMinVersion());
         return awaitApplied(replica, needed, deadline)
                 .thenComposeAsync(done -> poll(replica, request.getVolumeId(), query, until, 0), executor)
                 .thenApply(page -> Answer.newBuilder()
@@ -93,12 +92,12 @@ final class FeedCalls {
     CompletableFuture<Answer.Builder> await(AwaitRequest request, long deadline) {
         UUID group = GrpcCalls.groupId(request.getGroupId());
         Replica replica = raft.replica(group);
-        return awaitApplied(replica, Versions.indexOf(request.getVersion()), deadline)
+        return awaitApplied(replica, request.getVersion(), deadline)
                 .thenApplyAsync(
                         done -> Answer.newBuilder()
                                 .setAwait(AwaitResponse.newBuilder()
-                                        .setAppliedVersion(Versions.lastOf(
-                                                replica.store().position().index()))
+                                        .setAppliedVersion(
+                                                replica.store().position().version())
                                         .setTerm(raft.term(group))
                                         .setLeader(raft.isLeader(group))),
                         executor);
@@ -110,15 +109,15 @@ final class FeedCalls {
                 () -> Answer.newBuilder().setReadLog(raft.readLog(group, request)), executor);
     }
 
-    private static CompletableFuture<Void> awaitApplied(Replica replica, long index, long deadline) {
+    private static CompletableFuture<Void> awaitApplied(Replica replica, long version, long deadline) {
         long left = deadline - System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(100);
         return replica.waiters()
-                .index(index, () -> replica.store().position().index())
+                .version(version, () -> replica.store().position().version())
                 .completeOnTimeout(null, Math.max(0, left), TimeUnit.NANOSECONDS)
                 .thenAccept(done -> {
-                    long applied = replica.store().position().index();
-                    if (applied < index) {
-                        throw ApplyWaiters.notApplied(index, applied);
+                    long applied = replica.store().position().version();
+                    if (applied < version) {
+                        throw ApplyWaiters.notApplied(version, applied);
                     }
                 });
     }

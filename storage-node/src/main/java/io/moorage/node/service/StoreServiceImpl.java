@@ -12,15 +12,16 @@ import io.moorage.node.store.StoreView;
 import io.moorage.node.store.StoreView.EntryPage;
 import io.moorage.node.store.command.CommandValidator;
 import io.moorage.node.store.command.Refusal;
-import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AnswerBatch;
 import io.moorage.protocol.v1.Barrier;
 import io.moorage.protocol.v1.Call;
 import io.moorage.protocol.v1.CallBatch;
 import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.ExportRequest;
 import io.moorage.protocol.v1.ListRequest;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ListVersionsRequest;
@@ -92,6 +93,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                 case READ_LEASE -> readLease(call.getReadLease(), deadline);
                 case LIST_VERSIONS -> listVersions(call.getListVersions(), deadline);
                 case READ_HISTORY -> readHistory(call.getReadHistory(), deadline);
+                case EXPORT -> export(call.getExport(), deadline);
                 case CALL_NOT_SET -> throw Refusal.invalid("this node does not know this kind of call; upgrade it");
             };
         } catch (RuntimeException e) {
@@ -136,6 +138,10 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
             case PUT, APPEND, COPY, MAKE_DIRECTORY, CREATE_VOLUME, COMPOSE, SET_ATTRIBUTES, HOLD_EXTENTS, MOVE_TREE ->
                 true;
             case COPY_AS_OF, RESTORE_STATE, START_CLONE, CONTINUE_CLONE -> true;
+            // The last steps of a migration must not fail: the volume is unavailable until they are done.
+            case IMPORT_RECORDS ->
+                command.getImportRecords().hasNext()
+                        && !command.getImportRecords().hasActivation();
             case TRANSACT -> takesSpace(command.getTransact());
             default -> false;
         };
@@ -145,6 +151,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
     private static boolean bringsData(Command command) {
         return command.hasTransact()
                 || command.hasContinueClone()
+                || command.hasImportRecords()
                 || command.getPut().getContent().hasInline()
                 || command.getAppend().getContent().hasInline();
     }
@@ -272,11 +279,26 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                     }
                 }
             }
+            if (request.getId() == 0) {
+                response.addAllEmigrants(view.emigrants());
+                view.importing().ifPresent(response::setImporting);
+            }
             return Answer.newBuilder().setListVolumes(response);
         });
     }
 
-    /** Appends an empty command to the log, and returns its index: everything acknowledged before has a lower one. */
+    private CompletableFuture<Answer.Builder> export(ExportRequest request, long deadline) {
+        ReadConcern strong = ReadConcern.newBuilder()
+                .setConsistency(Consistency.CONSISTENCY_STRONG)
+                .build();
+        return read(
+                request.getGroupId(),
+                strong,
+                deadline,
+                view -> Answer.newBuilder().setExport(view.export(request)));
+    }
+
+    /** Appends an empty command to the log, and returns an index that is applied once everything acknowledged before is. */
     private CompletableFuture<Long> barrier(UUID group, long deadline) {
         return raft.proposer(group)
                 .propose(
@@ -284,7 +306,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                                 .setBarrier(Barrier.getDefaultInstance())
                                 .build(),
                         deadline)
-                .thenApply(result -> Versions.indexOf(result.getVersion()));
+                .thenApply(result -> raft.replica(group).store().position().index());
     }
 
     /** Waits until this replica can answer with the requested consistency, then reads a view of its state. */
@@ -305,8 +327,8 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         };
         return fresh.thenApplyAsync(
                 index -> {
-                    long needed = Math.max(index, Versions.indexOf(concern.getMinVersion()));
-                    try (Replica.Reading reading = replica.read(needed, deadline)) {
+                    replica.awaitIndex(index, deadline);
+                    try (Replica.Reading reading = replica.read(concern.getMinVersion(), deadline)) {
                         return body.apply(reading.view());
                     }
                 },

@@ -6,6 +6,7 @@ import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.command.CommandValidator;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Done;
@@ -27,10 +28,11 @@ final class ApplyContext {
     final Transaction transaction;
     final Volumes volumes;
     final Leases leases;
+    final Sessions sessions;
     /** Group time, see {@link GroupStore.Position}. */
-    final long timeMs;
+    long timeMs;
     /** Lease time, see {@link GroupStore.Position}. */
-    final long leaseMs;
+    long leaseMs;
 
     /** For the {@link GroupStore.ApplyOutcome}, as are the next four. */
     final List<ExtentRef> referenced = new ArrayList<>();
@@ -45,11 +47,15 @@ final class ApplyContext {
     /** Whether this command may name hidden keys. */
     boolean hidden;
 
+    private final long term;
+    private final long index;
+    private long indexOffset;
     private int format;
 
     final ChangeFeedWriter changeFeed;
     final ExtentOutbox outbox;
     final HistoryWindow historyWindow;
+    final Emigration emigration;
     private final HeldExtents heldExtents;
     private final CurrentEntries entries;
     private final EntryOperations entryOperations;
@@ -62,16 +68,27 @@ final class ApplyContext {
     private final CloneOperations clones;
     private final TransactOperations transactions;
 
-    ApplyContext(Transaction transaction, Volumes volumes, Leases leases, long timeMs, long leaseMs, int format) {
+    ApplyContext(
+            Transaction transaction,
+            Volumes volumes,
+            Leases leases,
+            Sessions sessions,
+            GroupStore.Position position,
+            int format) {
         this.transaction = transaction;
         this.volumes = volumes;
         this.leases = leases;
-        this.timeMs = timeMs;
-        this.leaseMs = leaseMs;
+        this.sessions = sessions;
+        this.term = position.term();
+        this.index = position.index();
+        this.indexOffset = position.indexOffset();
+        this.timeMs = position.timeMs();
+        this.leaseMs = position.leaseMs();
         this.format = format;
         this.changeFeed = new ChangeFeedWriter(this);
         this.outbox = new ExtentOutbox(this);
         this.historyWindow = new HistoryWindow(this);
+        this.emigration = new Emigration(this);
         this.heldExtents = new HeldExtents(this);
         this.entries = new CurrentEntries(this, changeFeed);
         this.versions = new VersionOperations(this, entries);
@@ -83,6 +100,22 @@ final class ApplyContext {
         this.restore = new RestoreOperation(this, entries, pins);
         this.clones = new CloneOperations(this, entries, pins);
         this.transactions = new TransactOperations(this, entries);
+    }
+
+    /** Returns the position after this log entry, without its hash. */
+    GroupStore.Position position() {
+        return new GroupStore.Position(term, index, timeMs, leaseMs, 0, indexOffset);
+    }
+
+    /** @param ordinal of the command in the log entry */
+    void beginCommand(int ordinal) {
+        version = Versions.of(index + indexOffset, ordinal);
+    }
+
+    /** Makes the versions of all log entries greater than one of another group, from the present command on. */
+    void continueAfter(long otherVersion) {
+        indexOffset = Math.max(indexOffset, Versions.indexOf(otherVersion) + 1);
+        beginCommand((int) (version % Versions.MAX_BATCH));
     }
 
     /** @throws Refusal if the command cannot be carried out; it has then changed nothing */
@@ -169,6 +202,14 @@ final class ApplyContext {
             }
             case MOVE_EXTENTS -> {
                 entries.references().move(volumes.requireAny(command.getVolumeId()), command.getMoveExtents());
+                result.setDone(Done.getDefaultInstance());
+            }
+            case EMIGRATE -> {
+                emigration.apply(command.getVolumeId(), command.getEmigrate());
+                result.setDone(Done.getDefaultInstance());
+            }
+            case IMPORT_RECORDS -> {
+                VolumeImport.apply(this, command.getImportRecords());
                 result.setDone(Done.getDefaultInstance());
             }
             case SET_CLOSED -> {

@@ -8,6 +8,7 @@ import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.Transaction;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Extent;
@@ -82,28 +83,36 @@ public final class GroupStore implements AutoCloseable {
      * @param leaseMs lease time: the sum of the times that leaders measured with monotonic clocks. Leases and pins end by it, so
      *     that a wall clock that jumps cannot end them early
      * @param hash the state hash, equal on all replicas at the same index
+     * @param indexOffset added to log indexes to make {@link Versions}. 0 unless a volume has migrated here, whose versions must
+     *     keep growing
      */
-    public record Position(long term, long index, long timeMs, long leaseMs, long hash) {
+    public record Position(long term, long index, long timeMs, long leaseMs, long hash, long indexOffset) {
+        /** Returns the greatest version that the state at this position can contain. */
+        public long version() {
+            return Versions.lastOf(index + indexOffset);
+        }
+
         static Position parse(byte[] value) {
             if (value == null) {
-                return new Position(0, -1, 0, 0, 0);
+                return new Position(0, -1, 0, 0, 0, 0);
             }
             ByteBuffer buffer = ByteBuffer.wrap(value);
             long term = buffer.getLong();
             long index = buffer.getLong();
             long timeMs = buffer.getLong();
             long hash = buffer.getLong();
-            return new Position(term, index, timeMs, buffer.getLong(), hash);
+            long leaseMs = buffer.getLong();
+            return new Position(term, index, timeMs, leaseMs, hash, buffer.hasRemaining() ? buffer.getLong() : 0);
         }
 
         byte[] toBytes() {
-            return ByteBuffer.allocate(40)
+            ByteBuffer buffer = ByteBuffer.allocate(indexOffset == 0 ? 40 : 48)
                     .putLong(term)
                     .putLong(index)
                     .putLong(timeMs)
                     .putLong(hash)
-                    .putLong(leaseMs)
-                    .array();
+                    .putLong(leaseMs);
+            return (indexOffset == 0 ? buffer : buffer.putLong(indexOffset)).array();
         }
     }
 
@@ -198,7 +207,7 @@ public final class GroupStore implements AutoCloseable {
         format = ByteBuffer.wrap(store.get(Family.META, Keys.FORMAT)).getInt();
         volumes = Volumes.load(store);
         sessions = Sessions.load(store);
-        leases = Leases.load(store);
+        leases = Leases.load(store, volumes);
         nextLeaseEndMs = leases.first() == null ? NO_LEASES : leases.first().expiresAtMs();
     }
 
@@ -226,13 +235,14 @@ public final class GroupStore implements AutoCloseable {
         Transaction transaction = new Transaction(store);
         long timeMs = Math.max(position.timeMs(), batch.getTimestampMs());
         long leaseMs = position.leaseMs() + Integer.toUnsignedLong(batch.getElapsedMs());
-        ApplyContext context = new ApplyContext(transaction, volumes, leases, timeMs, leaseMs, format);
+        Position next = new Position(term, index, timeMs, leaseMs, 0, position.indexOffset());
+        ApplyContext context = new ApplyContext(transaction, volumes, leases, sessions, next, format);
         try {
             List<Result> results = new ArrayList<>(batch.getCommandsCount());
             String divergence = null;
             for (int i = 0; i < batch.getCommandsCount(); i++) {
                 Command command = batch.getCommands(i);
-                context.version = Versions.of(index, i);
+                context.beginCommand(i);
                 if (command.hasVerifyState()) {
                     divergence = divergence == null ? compareHashes(command) : divergence;
                 }
@@ -240,8 +250,10 @@ public final class GroupStore implements AutoCloseable {
             }
             context.changeFeed.finishLogEntry();
             context.outbox.finishLogEntry();
+            context.emigration.writeJournals();
             volumes.writeDirty(transaction);
-            commit(new Position(term, index, timeMs, leaseMs, 0), transaction, results);
+            volumes.unloadSealed(leases);
+            commit(context.position(), transaction, results);
             nextLeaseEndMs = leases.first() == null ? NO_LEASES : leases.first().expiresAtMs();
             format = context.format();
             return new ApplyOutcome(
@@ -262,7 +274,8 @@ public final class GroupStore implements AutoCloseable {
     /** Records that a log entry without commands (Raft configuration or metadata) is applied. */
     public void advance(long term, long index) {
         if (index > position.index()) {
-            Position next = new Position(term, index, position.timeMs(), position.leaseMs(), position.hash());
+            Position next = new Position(
+                    term, index, position.timeMs(), position.leaseMs(), position.hash(), position.indexOffset());
             store.write(List.of(), List.of(new KeyValueStore.Mutation(Family.META, Keys.APPLIED, next.toBytes())));
             moveTo(next);
         }
@@ -312,7 +325,13 @@ public final class GroupStore implements AutoCloseable {
         } catch (Refusal refusal) {
             result = refused(context, changesBefore, refusal);
         }
-        sessions.remember(context.transaction, command.getRequest(), result, context.version);
+        // A redirect must not be replayed: the request may come back when this group serves the volume.
+        if (result.getFailure().getAskGroupId().isEmpty()) {
+            Result kept = context.format() < StoreLimits.MIGRATION_FORMAT
+                    ? result
+                    : result.toBuilder().setVolumeId(command.getVolumeId()).build();
+            sessions.remember(context.transaction, command.getRequest(), kept, context.version);
+        }
         return result;
     }
 
@@ -346,7 +365,7 @@ public final class GroupStore implements AutoCloseable {
     private void commit(Position at, Transaction transaction, List<Result> results) {
         List<KeyValueStore.Mutation> mutations = transaction.mutations();
         long hash = hash(position.hash(), transaction.rangeDeletes(), mutations, results);
-        Position next = new Position(at.term(), at.index(), at.timeMs(), at.leaseMs(), hash);
+        Position next = new Position(at.term(), at.index(), at.timeMs(), at.leaseMs(), hash, at.indexOffset());
         mutations.add(new KeyValueStore.Mutation(Family.META, Keys.APPLIED, next.toBytes()));
         store.write(transaction.rangeDeletes(), mutations);
         moveTo(next);

@@ -27,7 +27,7 @@ final class HeldExtents {
 
     void hold(HoldExtents hold) {
         boolean referenced = hold.getReferencedInAnyFormat() || hold.getReferenced() && context.format() >= 4;
-        if (!referenced) {
+        if (!referenced && hold.getExtentsCount() > 0) {
             context.checkOpen();
         }
         ExtentOwner claimed = hold.getOwner();
@@ -41,6 +41,11 @@ final class HeldExtents {
                     "this group stores extents of volume '" + owner.getVolumeName()
                             + "' under the same owner id as those of '" + claimed.getVolumeName()
                             + "'; store them in another group");
+        } else if (claimed.getMigrations() > owner.getMigrations()) {
+            owner = owner.toBuilder()
+                    .setHomeGroupId(claimed.getHomeGroupId())
+                    .setMigrations(claimed.getMigrations())
+                    .build();
         }
         for (int i = 0; i < hold.getExtentsCount(); i++) {
             Extent extent = hold.getExtents(i);

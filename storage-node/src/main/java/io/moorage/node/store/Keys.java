@@ -1,11 +1,14 @@
 package io.moorage.node.store;
 
 import com.google.protobuf.ByteString;
+import io.moorage.node.kv.Family;
 import io.moorage.node.store.CurrentEntries.HistoryRecord;
 import io.moorage.node.store.command.KeyRules;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /** Encodes and decodes the keys of the store's records. The table in the package's description lists them all. */
 final class Keys {
@@ -25,10 +28,15 @@ final class Keys {
     static final byte[] LOANS_FROM = ascii("loans/");
     static final byte[] LOANS_TO = ascii("loans0");
 
+    static final byte[] IMPORT = ascii("import");
+    static final byte[] EMIGRANT_FROM = ascii("emigrant/");
+    static final byte[] EMIGRANT_TO = ascii("emigrant0");
+
     /** Greater than every key of any family. */
     static final byte[] END = end();
 
     private static final byte[] FEED_VALUES = ascii("feed/");
+    private static final byte[] JOURNAL = ascii("journal/");
     private static final byte[] CHUNK = ascii("chunk/");
     private static final byte[] VERSIONING = ascii("versioning/");
     private static final byte[] TIME_MARK = ascii("time/");
@@ -39,10 +47,47 @@ final class Keys {
 
     private Keys() {}
 
+    /** The keys of a family from one to another, exclusively. */
+    record Range(Family family, byte[] from, byte[] to) {
+        boolean contains(Family other, byte[] key) {
+            return family == other && Arrays.compareUnsigned(from, key) <= 0 && Arrays.compareUnsigned(key, to) < 0;
+        }
+    }
+
+    /**
+     * Returns where the records of a volume are, except for its {@link #volume} record, its journal and its loans. A migration copies
+     * exactly these, in this order.
+     */
+    static List<Range> rangesOf(long volume) {
+        List<Range> ranges = new ArrayList<>();
+        for (Family family : Family.values()) {
+            if (family != Family.META && family != Family.SESSIONS) {
+                ranges.add(new Range(family, from(volume), to(volume)));
+            }
+        }
+        for (byte[] kind : List.of(FEED_VALUES, CHUNK, VERSIONING, TIME_MARK, LEASE_MARK)) {
+            ranges.add(new Range(Family.META, withId(kind, volume), withId(kind, volume + 1)));
+        }
+        return ranges;
+    }
+
+    private static byte[] withId(byte[] kind, long id) {
+        return ByteBuffer.allocate(kind.length + 8).put(kind).putLong(id).array();
+    }
+
     static byte[] volume(long id) {
-        return ByteBuffer.allocate(VOLUME_FROM.length + 8)
-                .put(VOLUME_FROM)
-                .putLong(id)
+        return withId(VOLUME_FROM, id);
+    }
+
+    static byte[] emigrant(long volume) {
+        return withId(EMIGRANT_FROM, volume);
+    }
+
+    /** A record of the journal of an {@link Emigration}. */
+    static byte[] journal(long volume, long sequence) {
+        return ByteBuffer.allocate(JOURNAL.length + 16)
+                .put(withId(JOURNAL, volume))
+                .putLong(sequence)
                 .array();
     }
 
@@ -59,10 +104,7 @@ final class Keys {
 
     /** A volume of another group that owns extents here. */
     static byte[] owner(long id) {
-        return ByteBuffer.allocate(OWNER_FROM.length + 8)
-                .put(OWNER_FROM)
-                .putLong(id)
-                .array();
+        return withId(OWNER_FROM, id);
     }
 
     /** A record of the outbox for a data group. */
@@ -145,10 +187,7 @@ final class Keys {
 
     /** Says that a deleted volume has not returned all extents that it borrowed. */
     static byte[] loans(long volume) {
-        return ByteBuffer.allocate(LOANS_FROM.length + 8)
-                .put(LOANS_FROM)
-                .putLong(volume)
-                .array();
+        return withId(LOANS_FROM, volume);
     }
 
     static long volumeOfLoans(byte[] record) {

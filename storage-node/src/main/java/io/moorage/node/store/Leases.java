@@ -47,18 +47,26 @@ final class Leases {
     private final Map<Id, Lease> leases = new HashMap<>();
     private final TreeSet<Due> due = new TreeSet<>();
 
-    static Leases load(KeyValueReader store) {
+    static Leases load(KeyValueReader store, Volumes volumes) {
         Leases leases = new Leases();
-        try (Cursor cursor = store.range(Family.LEASES, new byte[0], Keys.END)) {
+        volumes.all().forEach(volume -> leases.load(store, volume.id));
+        return leases;
+    }
+
+    void load(KeyValueReader store, long volume) {
+        try (Cursor cursor = store.range(Family.LEASES, Keys.from(volume), Keys.to(volume))) {
             while (cursor.valid()) {
                 Lease lease = Invariant.parse("a lease", Lease.parser(), cursor.value());
-                long volume = Keys.volumeOf(cursor.key());
-                leases.add(volume, lease);
+                add(volume, lease);
                 // Skips the keys attached to it.
                 cursor.seek(Keys.lease(volume, lease.getId() + 1));
             }
         }
-        return leases;
+    }
+
+    /** Removes the leases of a volume from memory only, so that they do not expire in this group. */
+    void unload(long volume) {
+        leases.keySet().stream().filter(id -> id.volume == volume).toList().forEach(id -> remove(volume, id.id));
     }
 
     /** Returns the lease that expires first, or null if there is none. */
@@ -210,7 +218,7 @@ final class Leases {
 
     /** Removes all leases of a volume that is being deleted. */
     void removeVolume(Transaction transaction, long volume) {
-        leases.keySet().stream().filter(id -> id.volume == volume).toList().forEach(id -> remove(volume, id.id));
+        unload(volume);
         transaction.deleteRange(Family.LEASES, Keys.from(volume), Keys.to(volume));
     }
 

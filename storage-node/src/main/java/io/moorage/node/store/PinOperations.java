@@ -195,6 +195,10 @@ final class PinOperations {
                     // This log entry deleted the volume, and a transaction still reads the ranges that it has deleted.
                     continue;
                 }
+                if (context.volumes.isRedirected(Keys.volumeOf(cursor.key()))) {
+                    // Another group decides about this history.
+                    continue;
+                }
                 VolumeState volume = context.volumes.byId(Keys.volumeOf(cursor.key()));
                 Invariant.check(volume != null, "history of a volume that is not there");
                 HistoryRecord record = HistoryRecord.parse(cursor.value());

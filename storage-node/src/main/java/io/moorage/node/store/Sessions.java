@@ -10,12 +10,14 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Failure;
 import io.moorage.protocol.v1.KeyValue;
 import io.moorage.protocol.v1.KvResult;
 import io.moorage.protocol.v1.RequestId;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.TransactResult;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -37,6 +39,9 @@ import java.util.TreeMap;
 final class Sessions {
     /** Results of transactions up to this size are kept with all their values. */
     private static final int MAX_WHOLE_RESULT_BYTES = 4096;
+
+    /** Of a record, before its result: sequence number, sequence acknowledged below, version. */
+    private static final int HEADER_BYTES = 24;
 
     private record ClientId(long high, long low) {}
 
@@ -71,6 +76,13 @@ final class Sessions {
     private final LinkedHashMap<ClientId, Session> sessions = new LinkedHashMap<>();
 
     static Sessions load(KeyValueReader store) {
+        Sessions sessions = new Sessions();
+        sessions.reload(store);
+        return sessions;
+    }
+
+    /** Replaces what is in memory by the records of the store. */
+    void reload(KeyValueReader store) {
         Map<ClientId, Session> found = new LinkedHashMap<>();
         Session last = new Session();
         try (Cursor cursor = store.range(Family.SESSIONS, new byte[0], Keys.END)) {
@@ -95,11 +107,41 @@ final class Sessions {
             throw new Invariant.Violation("a session's record is damaged: " + e.getMessage());
         }
         last.acknowledgeBelow(last.acknowledgedBelow);
-        Sessions sessions = new Sessions();
+        sessions.clear();
         found.entrySet().stream()
                 .sorted(Comparator.comparingLong(client -> client.getValue().lastVersion))
-                .forEach(client -> sessions.sessions.put(client.getKey(), client.getValue()));
-        return sessions;
+                .forEach(client -> sessions.put(client.getKey(), client.getValue()));
+    }
+
+    /**
+     * Removes the keys and values of a volume that has migrated from the kept results. A retry is redirected to the target, which has a
+     * copy of them. Results from before store format 8 do not name their volume, and become OUTCOME_UNKNOWN.
+     */
+    void redact(Transaction transaction, long volume, Failure redirect) {
+        try (Cursor cursor = transaction.range(Family.SESSIONS, new byte[0], Keys.END)) {
+            for (; cursor.valid(); cursor.next()) {
+                ByteBuffer value = ByteBuffer.wrap(cursor.value());
+                Result result = Invariant.parse(
+                        "a session's record",
+                        Result.parser(),
+                        Arrays.copyOfRange(value.array(), HEADER_BYTES, value.capacity()));
+                if (!result.hasVolumeId() || result.getVolumeId() == volume) {
+                    Result redacted = Result.newBuilder()
+                            .setVersion(result.getVersion())
+                            .setVolumeId(0)
+                            .setFailure(
+                                    result.hasVolumeId()
+                                            ? redirect
+                                            : outcomeUnknown().failure())
+                            .build();
+                    transaction.put(
+                            Family.SESSIONS,
+                            cursor.key(),
+                            record(value.getLong(), value.getLong(), value.getLong(), redacted));
+                }
+            }
+        }
+        reload(transaction);
     }
 
     /**
@@ -112,18 +154,25 @@ final class Sessions {
         if (session != null) {
             StoredResult stored = session.results.get(request.getSequence());
             if (stored != null) {
-                return stored.result().toBuilder().setReplayed(true).build();
+                return stored.result().toBuilder()
+                        .clearVolumeId()
+                        .setReplayed(true)
+                        .build();
             }
         }
         boolean forgotten = session == null
                 ? request.getAttempt() > 0 && request.getAcknowledgedBelow() > 1
                 : request.getSequence() < session.acknowledgedBelow;
         if (forgotten) {
-            throw Refusal.of(
-                    ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN,
-                    "this request was sent before, and what became of it is no longer known: look at the entry, then decide");
+            throw outcomeUnknown();
         }
         return null;
+    }
+
+    private static Refusal outcomeUnknown() {
+        return Refusal.of(
+                ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN,
+                "this request was sent before, and what became of it is no longer known: look at the entry, then decide");
     }
 
     /** Keeps a result, without its large parts, until the client acknowledges it. */
@@ -161,7 +210,7 @@ final class Sessions {
 
     private static byte[] record(long sequence, long acknowledgedBelow, long version, Result result) {
         byte[] bytes = result.toByteArray();
-        return ByteBuffer.allocate(24 + bytes.length)
+        return ByteBuffer.allocate(HEADER_BYTES + bytes.length)
                 .putLong(sequence)
                 .putLong(acknowledgedBelow)
                 .putLong(version)

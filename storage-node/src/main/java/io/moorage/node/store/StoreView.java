@@ -8,16 +8,19 @@ import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
-import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.Lenders;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CheckReferencesResponse;
+import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
+import io.moorage.protocol.v1.ExportRequest;
+import io.moorage.protocol.v1.ExportResponse;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentOwner;
+import io.moorage.protocol.v1.ImportProgress;
 import io.moorage.protocol.v1.Lease;
 import io.moorage.protocol.v1.ListExtentsResponse;
 import io.moorage.protocol.v1.ListVersionsResponse;
@@ -60,7 +63,7 @@ public final class StoreView implements AutoCloseable {
 
     /** Returns the greatest version that this state can contain. */
     public long version() {
-        return Versions.lastOf(position.index());
+        return position.version();
     }
 
     /** Returns the log index up to which this state is applied. */
@@ -85,6 +88,9 @@ public final class StoreView implements AutoCloseable {
 
     /** Returns volumes with the fields that follow from their loans. @param id 0: all */
     public List<Volume> describeVolumes(long id) {
+        if (id != 0) {
+            Emigration.checkServed(view, id, volume(id));
+        }
         List<Volume> found = id == 0 ? volumes() : volume(id).stream().toList();
         if (found.stream().allMatch(volume -> volume.getLentExtents() == 0 && volume.getBorrowedExtents() == 0)) {
             return found;
@@ -93,6 +99,21 @@ public final class StoreView implements AutoCloseable {
         return lenders.describeAll().stream()
                 .filter(volume -> id == 0 || volume.getId() == id)
                 .toList();
+    }
+
+    /** Returns the volumes that have migrated to other groups. */
+    public List<Emigrant> emigrants() {
+        return Emigration.emigrants(view);
+    }
+
+    /** Returns how much this group has of a volume that migrates to it. */
+    public Optional<ImportProgress> importing() {
+        return VolumeImport.progress(view);
+    }
+
+    /** Reads the next records of a volume that migrates. @throws Refusal CONFLICT if it does not */
+    public ExportResponse export(ExportRequest request) {
+        return VolumeExport.next(view, position, volume(request.getVolumeId()), request, VolumeExport.MAX_BYTES);
     }
 
     /** Whether the group takes nothing new, because it is to be removed. */
@@ -365,6 +386,8 @@ public final class StoreView implements AutoCloseable {
      * @param after last id of the previous page, or null
      */
     public ListExtentsResponse.Builder extents(long volume, Extent after, int limit) {
+        // An audit would take an empty or outdated page for the truth, and free extents that the other group refers to.
+        Emigration.checkServed(view, volume, volume(volume));
         ListExtentsResponse.Builder page = ListExtentsResponse.newBuilder().setAppliedVersion(version());
         byte[] from = after == null
                 ? Keys.from(volume)
@@ -488,7 +511,9 @@ public final class StoreView implements AutoCloseable {
 
     /** @throws Refusal VOLUME_NOT_FOUND; UNAVAILABLE for an unfinished clone */
     private Volume requireVolume(long id) {
-        Volume volume = volume(id).filter(found -> !found.hasTombstone()).orElseThrow(() -> Volumes.notFound(id));
+        Optional<Volume> record = volume(id);
+        Emigration.checkServed(view, id, record);
+        Volume volume = record.filter(found -> !found.hasTombstone()).orElseThrow(() -> Volumes.notFound(id));
         if (volume.hasCloning()) {
             throw Volumes.unfinished(volume.getSpec().getName());
         }

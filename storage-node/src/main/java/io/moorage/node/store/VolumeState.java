@@ -10,6 +10,7 @@ import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.HistoryHorizon;
 import io.moorage.protocol.v1.LoanTotal;
+import io.moorage.protocol.v1.Migration;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.PinKind;
@@ -83,6 +84,12 @@ final class VolumeState {
     /** Null unless the volume was deleted, see {@link Tombstones}. */
     Tombstone tombstone;
 
+    /** Null unless the volume is being copied to another group, see {@link Emigration}. */
+    Migration migration;
+
+    /** How often the volume has changed its home group. */
+    final int migrations;
+
     /** {@link #borrowedExtents} by lender. Empty if the volume began to borrow before store format 6. */
     final Map<Long, LoanTotal> loans = new TreeMap<>();
 
@@ -123,6 +130,8 @@ final class VolumeState {
         borrowedExtents = volume.getBorrowedExtents();
         cloning = volume.hasCloning() ? volume.getCloning() : null;
         tombstone = volume.hasTombstone() ? volume.getTombstone() : null;
+        migration = volume.hasMigration() ? volume.getMigration() : null;
+        migrations = volume.getMigrations();
         volume.getLoansList().forEach(loan -> loans.put(loan.getLenderId(), loan));
         volume.getPlacementsList()
                 .forEach(each -> placements.add(each.getGroupId(), each.getExtents(), each.getStoredBytes()));
@@ -162,6 +171,9 @@ final class VolumeState {
         if (tombstone != null) {
             volume.setTombstone(tombstone);
         }
+        if (migration != null) {
+            volume.setMigration(migration);
+        }
         if (replication.getRevision() != 0) {
             volume.setReplication(replication);
         }
@@ -184,6 +196,7 @@ final class VolumeState {
                 .setFormRevision(formRevision)
                 .setOutdatedExtents(outdatedExtents)
                 .setOwnerId(ownerId)
+                .setMigrations(migrations)
                 .setLentExtents(lentExtents)
                 .setBorrowedExtents(borrowedExtents)
                 .addAllLoans(loans.values())
@@ -219,6 +232,10 @@ final class VolumeState {
             outdatedExtents = extents;
             dirty = true;
         }
+    }
+
+    boolean isSealed() {
+        return migration != null && migration.getSealed();
     }
 
     boolean isDeduplicated() {

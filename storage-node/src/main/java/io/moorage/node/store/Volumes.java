@@ -27,18 +27,71 @@ final class Volumes {
     private final Map<Long, VolumeState> byId = new TreeMap<>();
     private final Map<String, VolumeState> byName = new TreeMap<>();
 
+    /** The group to ask about a volume that is sealed, has left, or has not fully arrived. Such a volume is not in {@link #byId}. */
+    private final Map<Long, ByteString> redirects = new TreeMap<>();
+
     static Volumes load(KeyValueReader store) {
         Volumes volumes = new Volumes();
         try (Cursor cursor = store.range(Family.META, Keys.VOLUME_FROM, Keys.VOLUME_TO)) {
             for (; cursor.valid(); cursor.next()) {
-                volumes.add(new VolumeState(Invariant.parse("a volume", Volume.parser(), cursor.value())));
+                volumes.load(store, Invariant.parse("a volume", Volume.parser(), cursor.value()));
             }
         }
-        volumes.byId.values().forEach(volume -> {
+        Emigration.emigrants(store).forEach(left -> volumes.redirect(left.getVolumeId(), left.getTargetGroupId()));
+        VolumeImport.progress(store)
+                .ifPresent(arriving -> volumes.redirect(arriving.getVolumeId(), arriving.getSourceGroupId()));
+        return volumes;
+    }
+
+    /** Takes in a volume whose records are in the store. */
+    VolumeState load(KeyValueReader store, Volume record) {
+        VolumeState volume = new VolumeState(record);
+        add(volume);
+        if (volume.isSealed()) {
+            unload(volume);
+        } else {
             loadPins(store, volume);
             loadVersioning(store, volume);
-        });
-        return volumes;
+        }
+        return volume;
+    }
+
+    /** Takes sealed volumes out of reach of sweeps and lease expiry. For the end of a log entry. Their names stay taken. */
+    void unloadSealed(Leases leases) {
+        for (VolumeState volume :
+                byId.values().stream().filter(VolumeState::isSealed).toList()) {
+            unload(volume);
+            leases.unload(volume.id);
+        }
+    }
+
+    private void unload(VolumeState sealed) {
+        byId.remove(sealed.id);
+        redirect(sealed.id, sealed.migration.getTargetGroupId());
+    }
+
+    /** Forgets a volume that has migrated, and frees its name. */
+    void forget(VolumeState volume) {
+        unload(volume);
+        byName.remove(volume.spec.getName());
+    }
+
+    /** @param group empty ends the redirect */
+    void redirect(long id, ByteString group) {
+        if (group.isEmpty()) {
+            redirects.remove(id);
+        } else {
+            redirects.put(id, group);
+        }
+    }
+
+    /** Whether the store may have records of a volume that must stay as they are. */
+    boolean isRedirected(long id) {
+        return redirects.containsKey(id);
+    }
+
+    boolean isEmpty() {
+        return byId.isEmpty() && byName.isEmpty();
     }
 
     private static void loadPins(KeyValueReader store, VolumeState volume) {
@@ -95,9 +148,20 @@ final class Volumes {
     VolumeState requireAny(long id) {
         VolumeState volume = byId.get(id);
         if (volume == null) {
-            throw notFound(id);
+            throw isRedirected(id) ? redirected(id, redirects.get(id)) : notFound(id);
+        }
+        if (volume.isSealed()) {
+            throw redirected(id, volume.migration.getTargetGroupId());
         }
         return volume;
+    }
+
+    static Refusal redirected(long id, ByteString group) {
+        return new Refusal(Failure.newBuilder()
+                .setCode(ErrorCode.ERROR_CODE_UNAVAILABLE)
+                .setMessage("volume " + id + " is changing its Raft group, which needs the operator; try again")
+                .setAskGroupId(group)
+                .build());
     }
 
     static Refusal notFound(long id) {
@@ -139,6 +203,7 @@ final class Volumes {
                     .build());
         }
         checkVersioning(context, spec.getVersioning());
+        VolumeImport.checkNone(context);
         VolumeState volume = new VolumeState(Volume.newBuilder()
                 .setId(context.version)
                 .setSpec(spec)
@@ -243,6 +308,7 @@ final class Volumes {
             checkEmpty(context, volume);
         }
         byName.remove(volume.spec.getName());
+        context.emigration.cancel(volume);
         if (volume.lentExtents > 0 || volume.isBeingCloned()) {
             pins.releaseAllButClones(volume);
             Tombstones.create(context, volume);

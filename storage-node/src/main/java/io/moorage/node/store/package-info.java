@@ -21,7 +21,8 @@
  * <table>
  * <caption>Keys and values by column family</caption>
  * <tr><th>family</th><th>key</th><th>value</th></tr>
- * <tr><td>META</td><td>"applied"</td><td>term, log index, group time in ms, state hash, lease time in ms</td></tr>
+ * <tr><td>META</td><td>"applied"</td><td>term, log index, group time in ms, state hash, lease time in ms; the offset
+ *     of versions unless it is 0</td></tr>
  * <tr><td></td><td>"format"</td><td>number of the store format (4 bytes), see {@code GroupStore}</td></tr>
  * <tr><td></td><td>"volume/", volume</td><td>{@code Volume}: spec, counters, horizons of the change feed, progress
  *     of {@code CloneOperations} and {@code Tombstones}</td></tr>
@@ -42,6 +43,10 @@
  *     can free, see {@code ExtentOutbox}</td></tr>
  * <tr><td></td><td>"loans/", volume</td><td>the volume was deleted, and has not given back all extents that it borrowed: the REFS
  *     key of the last one that it has, or empty</td></tr>
+ * <tr><td></td><td>"journal/", volume, sequence number</td><td>{@code RecordChange} without a value: a record that changed during an
+ *     {@code Emigration}</td></tr>
+ * <tr><td></td><td>"emigrant/", volume</td><td>{@code Emigrant}: the volume has migrated to another group</td></tr>
+ * <tr><td></td><td>"import"</td><td>{@code ImportProgress}: a volume is migrating to this group, see {@code VolumeImport}</td></tr>
  * <tr><td>HEAD</td><td>volume, key</td><td>{@code Entry}: the current entry</td></tr>
  * <tr><td>VERSIONS</td><td>volume, key, 0 (1 byte), ~version</td><td>{@code Entry}: a noncurrent version, or a delete
  *     marker</td></tr>

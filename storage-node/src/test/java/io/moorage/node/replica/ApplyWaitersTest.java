@@ -33,7 +33,7 @@ class ApplyWaitersTest {
 
     @Test
     void waiterForAnIndexEndsThePause() throws InterruptedException {
-        assertThatPauseEndsWith(() -> waiters.index(5, () -> 3));
+        assertThatPauseEndsWith(() -> waiters.version(5, () -> 3));
     }
 
     @Test
@@ -43,7 +43,7 @@ class ApplyWaitersTest {
 
     @Test
     void cancelledWaiterDoesNotPreventAPause() throws InterruptedException {
-        CompletableFuture<Void> index = waiters.index(5, () -> 3);
+        CompletableFuture<Void> index = waiters.version(5, () -> 3);
         waiters.pause();
         index.cancel(false);
         assertThatPauseEndsWith(() -> waiters.change(1));

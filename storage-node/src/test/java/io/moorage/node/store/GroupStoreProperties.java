@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.LongRange;
@@ -92,7 +93,11 @@ class GroupStoreProperties {
     }
 
     private static void applyToBoth(GroupStore store, FileModel model, long index, CommandBatch batch) {
-        List<Result> results = store.apply(1, index, batch).results();
+        compare(model, batch, commands -> store.apply(1, index, commands).results());
+    }
+
+    static void compare(FileModel model, CommandBatch batch, Function<CommandBatch, List<Result>> store) {
+        List<Result> results = store.apply(batch);
         model.leaseMs += batch.getElapsedMs();
         for (int i = 0; i < results.size(); i++) {
             Result result = results.get(i);
@@ -148,7 +153,7 @@ class GroupStoreProperties {
         }
     }
 
-    private static void checkContents(GroupStore store, long volume, FileModel model) {
+    static void checkContents(GroupStore store, long volume, FileModel model) {
         try (StoreView view = store.view()) {
             assertThat(view.checkReferences(volume).getFaultsList()).isEmpty();
             checkState(view, volume, 0, model.now());

@@ -133,7 +133,7 @@ class KvStoreProperties {
         assertThat(GroupStoreProperties.dump(form.apply(restarted))).isEqualTo(GroupStoreProperties.dump(straight));
     }
 
-    private static void check(long seed, Command command, Result result, KvModel model) {
+    static void check(long seed, Command command, Result result, KvModel model) {
         ErrorCode expected = model.apply(command, result.getVersion());
         ErrorCode actual = result.hasFailure() ? result.getFailure().getCode() : null;
         assertThat(actual).as("seed %d, %s → %s", seed, command, result).isEqualTo(expected);
@@ -172,7 +172,7 @@ class KvStoreProperties {
         return value.getValue().toStringUtf8();
     }
 
-    private static void checkState(long seed, GroupStore store, long volume, KvModel model) {
+    static void checkState(long seed, GroupStore store, long volume, KvModel model) {
         try (StoreView view = store.view()) {
             for (String key : KEYS) {
                 KvModel.Item item = model.entries.get(key);

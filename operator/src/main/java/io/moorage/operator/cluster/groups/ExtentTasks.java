@@ -78,9 +78,7 @@ public final class ExtentTasks {
         boolean hasReleases = snapshot.ledGroups().stream()
                 .anyMatch(group -> group.leader().orElseThrow().getHasReleases());
         Optional<GroupId> audit = nextAudit(state, snapshot);
-        state.bytesPerSecond = Quantity.getAmountInBytes(
-                        cluster.getSpec().rebalancing().bytesPerSecond())
-                .longValue();
+        state.bytesPerSecond = bytesPerSecond(cluster);
         boolean mayMove = settled && state.bytesPerSecond > 0 && snapshot.isComplete();
         Optional<SpaceBalance.Move> move = mayMove ? SpaceBalance.plan(snapshot, exhausted(state)) : Optional.empty();
         boolean checkPlaces = mayMove && isPlaceCheckDue(state);
@@ -112,6 +110,12 @@ public final class ExtentTasks {
                     },
                     onEnd);
         }
+    }
+
+    /** Returns how fast data may move between storage nodes; 0: not at all. */
+    static long bytesPerSecond(StorageCluster cluster) {
+        return Quantity.getAmountInBytes(cluster.getSpec().rebalancing().bytesPerSecond())
+                .longValue();
     }
 
     /** What is moving in a cluster; null if nothing is. */

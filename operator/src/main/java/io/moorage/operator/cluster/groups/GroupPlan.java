@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Which groups a cluster should have: those of its pools (spec.groups), one for each volume with isolation Dedicated,
+ * Which groups a cluster should have: those of its pools (spec.groups), one for each dedicated or encrypted volume,
  * and those that exist already. A group is obsolete if it holds no volume, and was dedicated to a deleted one or is more than
  * spec.groups asks for. Without spec.groups, no shared group is removed: the default follows the number of nodes, and a change of
  * that should not move more data than needed. Immutable.
@@ -63,13 +63,20 @@ public final class GroupPlan {
             }
         }
         volumes.stream()
-                .filter(volume -> GroupIds.isDedicated(volume) && !volume.isMarkedForDeletion())
+                .filter(volume -> !volume.isMarkedForDeletion())
                 .sorted(Comparator.comparing(volume -> volume.getMetadata().getName()))
-                .forEach(volume -> {
-                    GroupId id = ids.current(GroupIds.ofDedicated(volume));
-                    desired.put(id, new DesiredGroup(id, volume.getSpec().replicas(), true));
-                });
+                .forEach(volume -> ownGroup(cluster, volume)
+                        .ifPresent(id -> desired.put(
+                                id, new DesiredGroup(id, volume.getSpec().replicas(), true))));
         findObsolete(cluster, volumes);
+    }
+
+    /** The group that a volume has or will have for itself. */
+    private Optional<GroupId> ownGroup(StorageCluster cluster, Volume volume) {
+        return ids.migrationTarget(cluster, volume)
+                .or(() -> GroupIds.isDedicated(volume)
+                        ? Optional.of(ids.current(GroupIds.ofDedicated(volume)))
+                        : Optional.empty());
     }
 
     private void findObsolete(StorageCluster cluster, Collection<Volume> volumes) {
@@ -78,9 +85,7 @@ public final class GroupPlan {
         }
         Set<String> used = new HashSet<>();
         for (Volume volume : volumes) {
-            if (GroupIds.isDedicated(volume)) {
-                used.add(ids.current(GroupIds.ofDedicated(volume)).toString());
-            }
+            ownGroup(cluster, volume).ifPresent(id -> used.add(id.toString()));
             if (volume.getStatus() != null && volume.getStatus().group() != null) {
                 used.add(ids.current(GroupId.parse(volume.getStatus().group())).toString());
             }

@@ -114,7 +114,15 @@ public record ReplicaStatus(
             bytes += owners.stream().mapToLong(ExtentOwner::getStoredBytes).sum();
             Set<ByteString> superseded = new LinkedHashSet<>(reading.view().predecessors());
             predecessors.forEach(group -> superseded.add(GroupId.bytes(group)));
-            status.setVolumes(volumes.size())
+            boolean isImporting = reading.view().importing().isPresent();
+            status.setVolumes(volumes.size() + (isImporting ? 1 : 0))
+                    .setImporting(isImporting)
+                    .addAllMigratingOwners(volumes.stream()
+                            .filter(Volume::hasMigration)
+                            .map(Volume::getOwnerId)
+                            .toList())
+                    .addAllEmigrants(reading.view().emigrants())
+                    .setPurgedIndex(replica.purgedIndex())
                     .setEntries(entries)
                     .setStoredBytes(bytes)
                     .setSystem(hasSystemVolume)

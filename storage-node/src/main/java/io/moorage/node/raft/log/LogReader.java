@@ -2,6 +2,7 @@ package io.moorage.node.raft.log;
 
 import io.moorage.node.encryption.LogCipher;
 import io.moorage.node.rpc.CallException;
+import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.v1.Command;
@@ -26,15 +27,19 @@ public final class LogReader {
     private LogReader() {}
 
     /**
-     * @param applied the applied log index; later entries are left out
+     * @param position of the state; later entries are left out
      * @throws Refusal INVALID_ARGUMENT, or COMPACTED with the oldest version in the log
      */
-    public static ReadLogResponse read(RaftLog log, LogCipher cipher, long applied, ReadLogRequest request) {
+    public static ReadLogResponse read(
+            RaftLog log, LogCipher cipher, GroupStore.Position position, ReadLogRequest request) {
         if (request.getLimit() < 1 || request.getLimit() > MAX_LIMIT) {
             throw Refusal.invalid("limit is " + request.getLimit() + "; it must be 1 to " + MAX_LIMIT);
         }
-        long start = Math.max(0, log.getStartIndex());
-        long horizon = Versions.of(start, 0);
+        // Indexes in this method are those of versions. A migrated volume has no commands from before the offset took
+        // effect.
+        long offset = position.indexOffset();
+        long applied = position.index() + offset;
+        long horizon = horizon(log, offset);
         if (request.getFromVersion() < horizon && (request.getFromVersion() > 0 || request.getExact())) {
             throw compacted(request.getFromVersion(), horizon);
         }
@@ -47,7 +52,7 @@ public final class LogReader {
             if (scanned > MAX_SCANNED_BYTES || index - Versions.indexOf(from) >= MAX_ENTRIES) {
                 return page.setMore(true).setNextVersion(Versions.of(index, 0)).build();
             }
-            RaftProtos.LogEntryProto entry = entry(log, index, request.getFromVersion());
+            RaftProtos.LogEntryProto entry = entry(log, index - offset, offset, request.getFromVersion());
             if (!entry.hasStateMachineLogEntry()) {
                 continue;
             }
@@ -76,12 +81,16 @@ public final class LogReader {
         return page.setNextVersion(Math.max(from, Versions.of(applied + 1, 0))).build();
     }
 
-    private static RaftProtos.LogEntryProto entry(RaftLog log, long index, long from) {
+    private static long horizon(RaftLog log, long offset) {
+        return Versions.of(Math.max(0, log.getStartIndex()) + offset, 0);
+    }
+
+    private static RaftProtos.LogEntryProto entry(RaftLog log, long index, long offset, long from) {
         try {
             RaftProtos.LogEntryProto entry = log.get(index);
             if (entry == null) {
                 // Ratis purged it after the start index was read.
-                throw compacted(from, Versions.of(Math.max(0, log.getStartIndex()), 0));
+                throw compacted(from, horizon(log, offset));
             }
             return entry;
         } catch (RaftLogIOException e) {

@@ -13,13 +13,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /**
- * Changes the key of a closed log; {@link LogSegment} has the file format. Terms and indexes stay as they are, and Raft compares nothing
+ * Changes the key of a closed log, or deletes its beginning; {@link LogSegment} has the file format. Terms and indexes stay as they are, and Raft compares nothing
  * else. Purging would not do, because Ratis keeps the open segment and thousands of entries before a snapshot.
  */
 public final class LogRewrite {
@@ -68,6 +69,31 @@ public final class LogRewrite {
                 Files.deleteIfExists(temporary);
             }
         }
+    }
+
+    /**
+     * Deletes the segments that begin at or before an index, oldest first, so that a crash leaves a valid log. Ratis closes a segment when
+     * the term changes.
+     *
+     * @param durableIndex the state needs no entry up to here
+     * @return false, and deletes nothing, if one of these segments is open or still needed
+     */
+    public static boolean deleteThrough(Path log, long index, long durableIndex) throws IOException {
+        TreeMap<Long, Path> obsolete = new TreeMap<>();
+        for (Path segment : segments(log)) {
+            String[] range =
+                    segment.getFileName().toString().replaceFirst("\\D+", "").split("-");
+            if (Long.parseLong(range[0]) <= index) {
+                if (range.length == 1 || Long.parseLong(range[1]) > durableIndex) {
+                    return false;
+                }
+                obsolete.put(Long.parseLong(range[0]), segment);
+            }
+        }
+        for (Path segment : obsolete.values()) {
+            DurableFiles.delete(segment);
+        }
+        return true;
     }
 
     private static LogEntryProto rewrite(LogEntryProto entry, LogCipher cipher) throws IOException {

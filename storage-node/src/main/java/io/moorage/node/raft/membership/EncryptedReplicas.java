@@ -16,6 +16,7 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.GetKeysRequest;
 import io.moorage.protocol.v1.KeyNotes;
@@ -43,7 +44,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Locks, unlocks, rewrites and erases this node's replicas of encrypted groups. Whatever a caller asks for:
+ * Locks, unlocks, rewrites and erases this node's replicas of encrypted groups, and purges those of groups that a volume has left to be
+ * encrypted. Whatever a caller asks for:
  *
  * <ul>
  *   <li>A key ring is replaced only together with its unwrapped keys, never by an older one, and never by one without a key in use.
@@ -200,15 +202,16 @@ public final class EncryptedReplicas {
     }
 
     /**
-     * Stops a replica, rewrites its log and state with the active key, and opens it again, also after a failure. The caller makes sure
-     * that the group can spare it.
+     * Stops a replica, rewrites its log and state with the active key and without traces of emigrants, and opens it again, also after a
+     * failure. The caller makes sure that the group can spare it.
      *
      * @param minIndex log index to apply first; 0 = none
      * @throws CallException DISK_FULL; SLOW_DOWN during another rewrite
      */
     public void rewrite(UUID group, long minIndex) throws IOException {
         Replica replica = groups.replica(group);
-        if (!replica.usesFormerKey()) {
+        long purgeIndex = purgeIndex(replica);
+        if (!replica.usesFormerKey() && purgeIndex == 0) {
             return;
         }
         String failure = failedRewrites.getIfPresent(group);
@@ -218,12 +221,11 @@ public final class EncryptedReplicas {
                     "rewriting the replica has failed, and is repeated within 5 minutes: " + failure);
         }
         if (minIndex > 0) {
-            replica.read(minIndex, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS))
-                    .close();
+            replica.awaitIndex(minIndex, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS));
         }
         ReplicaInfo status = groups.status(group).info();
-        if (status.getVolumes() == 0) {
-            rewriteFiles(group);
+        if (status.getVolumes() == 0 && purgeIndex == 0) {
+            rewriteFiles(group, 0);
             return;
         }
         long neededBytes = reserveBytes + 2 * new StateDirectory(directory.group(group), resources).bytes();
@@ -240,21 +242,42 @@ public final class EncryptedReplicas {
             if (status.getRole() == Role.ROLE_LEADER && status.getMembersCount() > 1) {
                 membership.transferLeadership(group, Optional.empty(), TIMEOUT_MS);
             }
-            rewriteFiles(group);
+            rewriteFiles(group, purgeIndex);
         } finally {
             rewriting.release();
         }
     }
 
-    private void rewriteFiles(UUID group) throws IOException {
+    /** Returns the log index up to which a replica has traces of emigrants; 0 if it has none. */
+    private static long purgeIndex(Replica replica) {
+        try (Replica.Reading reading = replica.readNow()) {
+            return reading.view().emigrants().stream()
+                    .filter(emigrant -> !emigrant.getPurged() && emigrant.getLogIndex() > replica.purgedIndex())
+                    .mapToLong(Emigrant::getLogIndex)
+                    .max()
+                    .orElse(0);
+        }
+    }
+
+    private void rewriteFiles(UUID group, long purgeIndex) throws IOException {
         LogCipher cipher;
         synchronized (membership) {
             cipher = groups.replica(group).logCipher();
-            stopped.suspend(group, Cause.REWRITING, "it is being rewritten with another key");
+            stopped.suspend(
+                    group,
+                    Cause.REWRITING,
+                    purgeIndex == 0
+                            ? "it is being rewritten with another key"
+                            : "it is being rewritten without a volume that is encrypted now");
         }
         try {
-            new StateDirectory(directory.group(group), resources).rewrite(keys.active(group), reserveBytes);
-            LogRewrite.run(log(group), cipher);
+            StateDirectory state = new StateDirectory(directory.group(group), resources);
+            if (purgeIndex == 0) {
+                state.rewrite(keys.active(group), reserveBytes);
+                LogRewrite.run(log(group), cipher);
+            } else if (LogRewrite.deleteThrough(log(group), purgeIndex, state.appliedIndex())) {
+                state.purge(purgeIndex, keys.active(group), reserveBytes);
+            }
         } catch (IOException | RuntimeException e) {
             failedRewrites.put(group, e.toString());
             throw e;
@@ -295,9 +318,9 @@ public final class EncryptedReplicas {
             info.setKeys(keys.of(group))
                     .setDedicated(true)
                     .setVolumes(keptVolumes(keys.of(group).getNotes()));
-            if (stopped.is(group, Cause.LOCKED) || stopped.is(group, Cause.REWRITING)) {
-                info.addAllMembers(members(group));
-            }
+        }
+        if (stopped.is(group, Cause.LOCKED) || stopped.is(group, Cause.REWRITING)) {
+            info.addAllMembers(members(group));
         }
     }
 

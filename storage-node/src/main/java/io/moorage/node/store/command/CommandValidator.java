@@ -139,6 +139,16 @@ public final class CommandValidator {
             case SET_REPLICATION -> checkReplication(command.getSetReplication().getState());
             case CLAIM_CHUNKS -> checkCount(command.getClaimChunks().getHashesCount(), StoreLimits.MAX_HELD_EXTENTS);
             case JOIN_EXTENTS -> checkJoin(command.getJoinExtents(), hidden);
+            case EMIGRATE -> {
+                if (command.getEmigrate().hasStart()) {
+                    checkGroupId(command.getEmigrate().getStart());
+                }
+            }
+            case IMPORT_RECORDS -> {
+                if (command.getImportRecords().hasNext()) {
+                    checkGroupId(command.getImportRecords().getNext().getSourceGroupId());
+                }
+            }
             case DELETE_VOLUME, BARRIER, VERIFY_STATE, SET_CLOSED, RAISE_FORMAT, KEEP_LEASE_ALIVE, REVOKE_LEASE -> {}
             case OPERATION_NOT_SET ->
                 throw Refusal.invalid(
@@ -148,6 +158,11 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
+        if (command.hasEmigrate()
+                || command.hasImportRecords()
+                || command.getHoldExtents().getOwner().getMigrations() > 0) {
+            return StoreLimits.MIGRATION_FORMAT;
+        }
         if (command.hasNoteReads()
                 || command.hasMoveExtents()
                         && command.getMoveExtents().getExtentsList().stream()
@@ -467,7 +482,9 @@ public final class CommandValidator {
     }
 
     private static void checkHold(HoldExtents hold) {
-        checkCount(hold.getExtentsCount(), StoreLimits.MAX_HELD_EXTENTS);
+        if (hold.getExtentsCount() > 0 || hold.getOwner().getMigrations() == 0) {
+            checkCount(hold.getExtentsCount(), StoreLimits.MAX_HELD_EXTENTS);
+        }
         hold.getExtentsList().forEach(CommandValidator::checkStoredExtent);
         checkGroupId(hold.getOwner().getHomeGroupId());
         if (hold.getOwner().getId() >= 0) {

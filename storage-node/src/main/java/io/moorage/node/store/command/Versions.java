@@ -2,7 +2,8 @@ package io.moorage.node.store.command;
 
 /**
  * A version is the position of a command in the group's Raft log: log index * 4096 + ordinal within the log entry. Versions
- * therefore grow with every command, and the log index can be computed from them.
+ * therefore grow with every command. A group to which a volume has migrated adds a constant to its log indexes, see
+ * {@code GroupStore.Position}.
  */
 public final class Versions {
     /** Most commands in one log entry. */
