@@ -6,6 +6,8 @@ import static io.moorage.node.store.SingleVolume.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import io.moorage.protocol.v1.Emigrate;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -112,6 +114,17 @@ class LargeRestoreTest {
         assertThat(view().stat(ID, "lock", 0, false)).isPresent();
         applyAt(0, 6000, expire);
         assertThat(view().stat(ID, "lock", 0, false)).isEmpty();
+    }
+
+    @Test
+    void volumeStaysInItsGroupUntilTheEnd() {
+        volume.apply(Command.newBuilder().setEmigrate(Emigrate.newBuilder().setStart(ByteString.copyFrom(new byte[16]))));
+        Command.Builder seal = Command.newBuilder().setEmigrate(Emigrate.newBuilder().setSeal(true));
+        start();
+
+        assertThat(volume.apply(seal).getFailure().getMessage()).contains("is being restored");
+        stepUntil(Phase.PHASE_DONE);
+        assertThat(volume.apply(seal).hasDone()).isTrue();
     }
 
     private void start() {

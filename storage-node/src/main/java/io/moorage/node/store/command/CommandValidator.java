@@ -144,6 +144,16 @@ public final class CommandValidator {
             case SET_REPLICATION -> checkReplication(command.getSetReplication().getState());
             case CLAIM_CHUNKS -> checkCount(command.getClaimChunks().getHashesCount(), StoreLimits.MAX_HELD_EXTENTS);
             case JOIN_EXTENTS -> checkJoin(command.getJoinExtents(), hidden);
+            case EMIGRATE -> {
+                if (command.getEmigrate().hasStart()) {
+                    checkGroupId(command.getEmigrate().getStart());
+                }
+            }
+            case IMPORT_RECORDS -> {
+                if (command.getImportRecords().hasNext()) {
+                    checkGroupId(command.getImportRecords().getNext().getSourceGroupId());
+                }
+            }
             case DELETE_VOLUME, BARRIER, VERIFY_STATE, SET_CLOSED, RAISE_FORMAT, KEEP_LEASE_ALIVE, REVOKE_LEASE -> {}
             case OPERATION_NOT_SET ->
                 throw Refusal.invalid(
@@ -155,6 +165,11 @@ public final class CommandValidator {
     public static int requiredFormat(Command command) {
         if (command.hasStartRestore() || command.hasContinueRestore()) {
             return 8;
+        }
+        if (command.hasEmigrate()
+                || command.hasImportRecords()
+                || command.getHoldExtents().getOwner().getMigrations() > 0) {
+            return StoreLimits.MIGRATION_FORMAT;
         }
         if (command.hasNoteReads()
                 || command.hasMoveExtents()
@@ -475,7 +490,9 @@ public final class CommandValidator {
     }
 
     private static void checkHold(HoldExtents hold) {
-        checkCount(hold.getExtentsCount(), StoreLimits.MAX_HELD_EXTENTS);
+        if (hold.getExtentsCount() > 0 || hold.getOwner().getMigrations() == 0) {
+            checkCount(hold.getExtentsCount(), StoreLimits.MAX_HELD_EXTENTS);
+        }
         hold.getExtentsList().forEach(CommandValidator::checkStoredExtent);
         checkGroupId(hold.getOwner().getHomeGroupId());
         if (hold.getOwner().getId() >= 0) {
