@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.moorage.protocol.v1.Emigrate;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
+import io.moorage.protocol.v1.Emigrate;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ExpireLeases;
@@ -118,8 +118,10 @@ class LargeRestoreTest {
 
     @Test
     void volumeStaysInItsGroupUntilTheEnd() {
-        volume.apply(Command.newBuilder().setEmigrate(Emigrate.newBuilder().setStart(ByteString.copyFrom(new byte[16]))));
-        Command.Builder seal = Command.newBuilder().setEmigrate(Emigrate.newBuilder().setSeal(true));
+        volume.apply(
+                Command.newBuilder().setEmigrate(Emigrate.newBuilder().setStart(ByteString.copyFrom(new byte[16]))));
+        Command.Builder seal =
+                Command.newBuilder().setEmigrate(Emigrate.newBuilder().setSeal(true));
         start();
 
         assertThat(volume.apply(seal).getFailure().getMessage()).contains("is being restored");
