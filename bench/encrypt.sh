@@ -61,8 +61,8 @@ awk '$2 ~ /^20/ { print "url = " $3 }' "$work/small.ledger" | call --fail --fail
 moorage get -r payroll@before:confidential/ "$work/copy"
 diff -r "$work/tree" "$work/copy"
 moorage fsck payroll
-echo "$(files_with_plain_text) files have plain text; waiting until the former extents are freed, after 10 minutes"
-for _ in $(seq 30); do
+echo "$(files_with_plain_text) files have plain text; waiting until the former extents are freed, for up to 25 minutes"
+for _ in $(seq 50); do
   [ "$(files_with_plain_text)" = 0 ] && echo "all files are equal, and no plain text is left on the disks" && exit
   sleep 30
 done

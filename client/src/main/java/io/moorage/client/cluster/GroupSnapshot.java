@@ -1,6 +1,7 @@
 package io.moorage.client.cluster;
 
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
@@ -204,6 +205,11 @@ public final class GroupSnapshot {
     /** Whether the group can store extents for volumes of other groups. */
     public boolean isSharedDataGroup() {
         return knowsDataGroups() && !leader.orElseThrow().getDedicated() && !isClosed();
+    }
+
+    /** Returns the volumes that have migrated to other groups, or are migrating. */
+    public Stream<Emigrant> departures() {
+        return Stream.concat(description().getLeavingList().stream(), description().getEmigrantsList().stream());
     }
 
     /** Whether the group takes nothing new, because it is to be removed. */

@@ -78,15 +78,16 @@ public final class VolumeMigration {
                         CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_STRONG));
     }
 
-    /** Whether a group serves a volume. */
-    public boolean hasArrived(Volume volume, GroupId target) {
-        return find(target, volume).isPresent();
+    /** Whether a target has taken its volume over. */
+    public boolean hasArrived(GroupId target) {
+        return list(target).getImported();
     }
 
-    private Optional<Volume> find(GroupId group, Volume volume) {
-        return list(group).getVolumesList().stream()
-                .filter(each -> each.getOwnerId() == volume.getOwnerId())
-                .findFirst();
+    private Volume refresh(Volume volume) {
+        return list(source.id()).getVolumesList().stream()
+                .filter(each -> each.getId() == volume.getId())
+                .findFirst()
+                .orElse(volume);
     }
 
     /**
@@ -115,13 +116,13 @@ public final class VolumeMigration {
             if (records.hasActivation()) {
                 return true;
             }
-            progress = Optional.of(records.getNext()).filter(any -> records.hasNext());
-            if (isSealed || progress.isEmpty()) {
+            progress = Optional.of(records.getNext());
+            if (isSealed) {
                 continue;
             }
             emigrate(volume.getId(), Emigrate.newBuilder().setTrim(progress.get()));
             if (page.getCaughtUp()) {
-                Volume present = find(source.id(), volume).orElse(volume);
+                Volume present = refresh(volume);
                 if (extentsAtHome(present) > 0 && bytesPerSecond > 0) {
                     relocation.holdInPlace(cluster, source, present, EXTENT_BATCH_BYTES);
                 } else if (extentsAtHome(present) == 0 && mayHandOver && maySeal(volume, target)) {
@@ -140,7 +141,10 @@ public final class VolumeMigration {
      * may have left.
      */
     private boolean maySeal(Volume volume, GroupSnapshot target) {
-        return isWhole(source, replica -> replica.getMigratingOwnersList().contains(volume.getOwnerId()))
+        return isWhole(
+                        source,
+                        replica -> replica.getLeavingList().stream()
+                                .anyMatch(leaving -> leaving.getVolumeId() == volume.getId()))
                 && isWhole(target, ReplicaInfo::getImporting)
                 && source.description().getStoreFormat() == target.description().getStoreFormat();
     }
@@ -152,14 +156,16 @@ public final class VolumeMigration {
                 && group.memberIds().stream().map(group.replicas()::get).allMatch(condition);
     }
 
-    /** Deletes the source's records of a volume that {@link #hasArrived}, once every member of the target has it. */
-    public void finish(Volume volume, GroupSnapshot target) {
-        if (isWhole(target, replica -> replica.getVolumes() > 0 && !replica.getImporting())) {
-            emigrate(volume.getId(), Emigrate.newBuilder().setFinish(true));
-            // Tells the data groups. If this fails, the next routine audit does.
-            new ExtentAudit(client.extents(), client.calls(), ExtentAudit.DEFAULT_GRACE, true)
-                    .audit(cluster, source.id());
-        }
+    /** Whether every member of a target has the whole volume, so that the source's copy is of no use. */
+    public static boolean isSettled(GroupSnapshot target) {
+        return isWhole(target, ReplicaInfo::getImported);
+    }
+
+    /** Deletes the source's records of a volume. */
+    public void finish(Volume volume) {
+        emigrate(volume.getId(), Emigrate.newBuilder().setFinish(true));
+        // Tells the data groups. If this fails, the next routine audit does.
+        new ExtentAudit(client.extents(), client.calls(), ExtentAudit.DEFAULT_GRACE, true).audit(cluster, source.id());
     }
 
     /** Ends the migration of a volume that is not sealed. */
@@ -179,6 +185,13 @@ public final class VolumeMigration {
                     Command.newBuilder()
                             .setImportRecords(ImportRecords.newBuilder().setExpected(progress)));
         }
+    }
+
+    /** Returns the last volume that has left a group and still has traces in its files. Purging it purges the earlier ones. */
+    public static Optional<Emigrant> unpurged(GroupSnapshot group) {
+        return group.description().getEmigrantsList().stream()
+                .filter(emigrant -> !emigrant.getPurged())
+                .max(Comparator.comparingLong(Emigrant::getLogIndex));
     }
 
     /** Makes one step towards replicas whose files have no trace of an emigrant. Does nothing while a member is away. */

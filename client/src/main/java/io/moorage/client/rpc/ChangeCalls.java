@@ -77,7 +77,7 @@ public final class ChangeCalls implements AutoCloseable {
                     return answer.getChanges();
                 } catch (CallFailure e) {
                     last = e.detail();
-                    Redirects.check(last);
+                    Redirects.check(last, false);
                     lastAnswering.remove(group, member.getNodeId());
                     if (!CallFailure.isTransient(last.getCode())) {
                         throw GroupCalls.failure(last, false, e);

@@ -126,7 +126,7 @@ public final class GroupCalls implements AutoCloseable {
                 onLeader(group, options, request::uncertain, call).getSubmit().getResult();
         sawVersion(group, result.getVersion());
         Failure failure = result.getFailure();
-        if (!failure.getAskGroupId().isEmpty()) {
+        if (failure.hasAskGroupId()) {
             // A replayed redirect stands for the result of an attempt that was applied before the volume left.
             throw new Redirects.Redirect(failure.getAskGroupId(), failure.getMessage(), result.getReplayed());
         }
@@ -312,7 +312,7 @@ public final class GroupCalls implements AutoCloseable {
                     return attempt(leader.get(), call.get(), backoff, () -> isReplaced(group, leader.get()));
                 } catch (CallFailure e) {
                     last = e.detail();
-                    Redirects.check(last);
+                    Redirects.check(last, uncertain);
                     if (onUncertain != null && !last.getNotApplied()) {
                         uncertain = true;
                         onUncertain.run();
@@ -381,7 +381,7 @@ public final class GroupCalls implements AutoCloseable {
                     return attempt(member, call, backoff, () -> false);
                 } catch (CallFailure e) {
                     last = e.detail();
-                    Redirects.check(last);
+                    Redirects.check(last, false);
                     if (!CallFailure.isTransient(last.getCode())) {
                         throw failure(last, false, e);
                     }

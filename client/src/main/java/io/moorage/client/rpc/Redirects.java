@@ -17,18 +17,20 @@ import java.util.function.UnaryOperator;
 
 /**
  * Follows volumes that migrate to another home group (decision 48), for callers that still name the former one. The source redirects to the
- * target from the seal on, and the target back to the source until it is activated. So a call waits out the hand-over. Thread-safe.
+ * target from the seal on, and the target asks for a retry until it is activated.
+ * So a call waits out the hand-over. Thread-safe.
  */
 public final class Redirects {
     /** A group has named another one for a volume. Unless the call is repeated there, this is an ordinary UNAVAILABLE. */
     static final class Redirect extends MoorageException {
         private static final long serialVersionUID = 1;
 
-        private final transient GroupId group;
+        /** Empty: the same group, later. */
+        private final transient ByteString group;
 
         Redirect(ByteString group, String message, boolean mayHaveTakenEffect) {
             super(ErrorCode.ERROR_CODE_UNAVAILABLE, message, 0, mayHaveTakenEffect, Duration.ofSeconds(1), null);
-            this.group = GroupId.of(group);
+            this.group = group;
         }
     }
 
@@ -71,10 +73,11 @@ public final class Redirects {
                 return result;
             } catch (Redirect redirect) {
                 mayHaveTakenEffect |= redirect.mayHaveTakenEffect();
-                if (!group.equals(home) && !backoff.pause(0)) {
-                    throw new Redirect(group.toBytes(), redirect.getMessage(), mayHaveTakenEffect);
+                if (group.equals(home) && !redirect.group.isEmpty()) {
+                    group = presentId.apply(GroupId.of(redirect.group));
+                } else if (!backoff.pause(0)) {
+                    throw new Redirect(redirect.group, redirect.getMessage(), mayHaveTakenEffect);
                 }
-                group = group.equals(home) ? presentId.apply(redirect.group) : home;
             } catch (MoorageException e) {
                 if (mayHaveTakenEffect && CallFailure.isTransient(e.code())) {
                     throw new MoorageException(e.code(), e.getMessage(), 0, true, e.retryAfter(), e);
@@ -85,9 +88,9 @@ public final class Redirects {
     }
 
     /** @throws Redirect if a node has answered with one */
-    static void check(ErrorDetail error) {
-        if (!error.getAskGroupId().isEmpty()) {
-            throw new Redirect(error.getAskGroupId(), error.getMessage(), false);
+    static void check(ErrorDetail error, boolean mayHaveTakenEffect) {
+        if (error.hasAskGroupId()) {
+            throw new Redirect(error.getAskGroupId(), error.getMessage(), mayHaveTakenEffect);
         }
     }
 

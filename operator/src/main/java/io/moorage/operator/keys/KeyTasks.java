@@ -175,7 +175,8 @@ public final class KeyTasks {
         }
         Instant now = clock.instant();
         Collection<NotedVolume> noted = group.keys().isLocked()
-                ? NotedVolumes.ofLocked(group.keys().notes(), volumes, cluster, around.isDeleted, now)
+                ? NotedVolumes.ofLocked(
+                        group.keys().notes(), volumes, cluster, around.isDeleted, mayBeTarget(snapshot, id), now)
                 : listVolumes(client, group, volumes);
         boolean hasChanged = round.run(!around.isUpdating);
         state.goneSince = round.isKeyGone() ? Objects.requireNonNullElse(state.goneSince, now) : null;
@@ -197,6 +198,16 @@ public final class KeyTasks {
             // The leader may lack a majority until this round has unlocked one.
             return known;
         }
+    }
+
+    private static boolean mayBeTarget(ClusterSnapshot snapshot, GroupId id) {
+        return !snapshot.isComplete()
+                || snapshot.groups().stream()
+                        .anyMatch(source ->
+                                !source.keys().exist() && source.leader().isEmpty()
+                                        || source.departures()
+                                                .anyMatch(left -> snapshot.current(GroupId.of(left.getTargetGroupId()))
+                                                        .equals(id)));
     }
 
     private static boolean isErasable(GroupSnapshot group) {

@@ -30,10 +30,17 @@ public final class NotedVolumes {
      */
     static Collection<NotedVolume> ofRunning(List<io.moorage.protocol.v1.Volume> stored, List<Volume> resources) {
         Map<String, NotedVolume> noted = new TreeMap<>();
-        resources.stream()
-                .map(resource -> resource.getMetadata().getName())
-                .forEach(name ->
-                        noted.put(name, NotedVolume.newBuilder().setName(name).build()));
+        for (Volume resource : resources) {
+            String name = resource.getMetadata().getName();
+            boolean existsElsewhere =
+                    resource.getStatus() != null && resource.getStatus().volumeId() != null;
+            noted.put(
+                    name,
+                    NotedVolume.newBuilder()
+                            .setName(name)
+                            .setArriving(existsElsewhere && stored.isEmpty())
+                            .build());
+        }
         for (io.moorage.protocol.v1.Volume volume : stored) {
             io.moorage.protocol.v1.VolumeSpec spec = volume.getSpec();
             noted.put(
@@ -58,9 +65,15 @@ public final class NotedVolumes {
      * For a locked group: follows the deletionPolicy, and abandons a deleted volume when its time is over and the key is gone.
      *
      * @param isDeleted asks the Kubernetes API whether a user has deleted the Volume of a name
+     * @param isTarget whether a volume may be migrating to the group, or may have done so
      */
     static List<NotedVolume> ofLocked(
-            KeyNotes notes, List<Volume> resources, StorageCluster cluster, Predicate<String> isDeleted, Instant now) {
+            KeyNotes notes,
+            List<Volume> resources,
+            StorageCluster cluster,
+            Predicate<String> isDeleted,
+            boolean isTarget,
+            Instant now) {
         List<NotedVolume> next = new ArrayList<>();
         for (NotedVolume volume : notes.getVolumesList()) {
             NotedVolume.Builder noted = volume.toBuilder();
@@ -69,6 +82,9 @@ public final class NotedVolumes {
                     .findFirst();
             if (resource.isPresent()) {
                 noted.clearDeletedAtMs().setExpires(resource.get().getSpec().deletionPolicy() == DeletionPolicy.DELETE);
+            } else if (volume.getArriving() && !isTarget) {
+                // Its migration was cancelled, and the source still has it.
+                noted.setAbandoned(true);
             } else if (!volume.getAbandoned() && isDeleted.test(volume.getName())) {
                 noted.setDeletedAtMs(
                         volume.getDeletedAtMs() == 0

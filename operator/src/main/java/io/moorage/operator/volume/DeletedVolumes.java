@@ -198,7 +198,10 @@ public final class DeletedVolumes {
             List<DeletedVolume> deleted = new ArrayList<>();
             for (io.moorage.protocol.v1.Volume volume : stored.getVolumesList()) {
                 String name = volume.getSpec().getName();
-                if (!volume.hasTombstone() && !volumeNames.contains(name) && !name.equals(VolumeRef.SYSTEM)) {
+                if (!volume.hasTombstone()
+                        && !volume.getMigration().getSealed()
+                        && !volumeNames.contains(name)
+                        && !name.equals(VolumeRef.SYSTEM)) {
                     compareVolume(group, volume, withSnapshots.contains(volume.getId()))
                             .ifPresent(deleted::add);
                 }

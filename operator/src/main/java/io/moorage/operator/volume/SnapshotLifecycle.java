@@ -275,7 +275,8 @@ final class SnapshotLifecycle {
                                         GroupIds.recovered(cluster).current(GroupId.parse(status.group())))))
                         .filter(group -> group.hasLeader() && group.volumesKnown())
                         .filter(group -> group.volume(status.volumeId()).isEmpty())
-                        .filter(group -> !group.isMigrated(status.volumeId()))
+                        .filter(group ->
+                                group.group().departures().noneMatch(left -> left.getVolumeId() == status.volumeId()))
                         .isPresent();
     }
 

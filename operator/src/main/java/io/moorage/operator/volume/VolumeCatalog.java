@@ -159,12 +159,6 @@ public final class VolumeCatalog {
             return Optional.ofNullable(volumes.get(volumeId));
         }
 
-        /** Whether a volume that the group lacks may have gone to another group. Its listing is newer than its description. */
-        boolean isMigrated(long volumeId) {
-            return group.description().getMigratingOwnersCount() > 0
-                    || group.description().getEmigrantsList().stream().anyMatch(left -> left.getVolumeId() == volumeId);
-        }
-
         Optional<Volume> volume(String name) {
             return volumes.values().stream()
                     .filter(volume -> volume.getSpec().getName().equals(name))

@@ -186,10 +186,8 @@ final class VolumeEncryption {
             return Optional.of(outdated + " extents are still to be rewritten");
         }
         return group.cluster().groups().stream()
-                .filter(former -> former.description().getEmigrantsList().stream()
-                                .anyMatch(left -> left.getOwnerId() == stored.getOwnerId() && !left.getPurged())
-                        || stored.getMigrations() > 0
-                                && former.description().getMigratingOwnersList().contains(stored.getOwnerId()))
+                .filter(former -> former.departures()
+                        .anyMatch(left -> left.getOwnerId() == stored.getOwnerId() && !left.getPurged()))
                 .findFirst()
                 .map(former -> "the replicas of its former group " + former.id()
                         + " are rewritten one after the other, while all of them are healthy");

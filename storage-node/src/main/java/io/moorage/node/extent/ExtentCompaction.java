@@ -4,6 +4,9 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -34,6 +37,9 @@ final class ExtentCompaction {
     /** Finding the live extents of a file takes a scan of its volume: done for a file if more than 1/16 of it is garbage. */
     private static final int WORTHWHILE_PART = 16;
 
+    /** Less garbage gets its holes after this long: deleted bytes, and the plain text of a volume that is encrypted now, must not stay. */
+    static final Duration MAX_GARBAGE_AGE = Duration.ofMinutes(10);
+
     /** A run that takes longer is followed by a pause, so that scans of volumes with millions of extents take 1/10 of the time. */
     private static final long LONG_SCAN_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -41,25 +47,42 @@ final class ExtentCompaction {
     private final ExtentIndex index;
     private final SpaceUsage usage;
     private final Disk disk;
+    private final InstantSource clock;
+
+    /** When a run first saw the present garbage of a file. */
+    private final Map<SpaceUsage.FileId, Instant> garbageSince = new HashMap<>();
+
     private boolean canPunchHoles = true;
     private long pausedUntilNanos = System.nanoTime();
 
-    ExtentCompaction(ExtentStore store, ExtentIndex index, SpaceUsage usage, Disk disk) {
+    ExtentCompaction(ExtentStore store, ExtentIndex index, SpaceUsage usage, Disk disk, InstantSource clock) {
         this.store = store;
         this.index = index;
         this.usage = usage;
         this.disk = disk;
+        this.clock = clock;
     }
 
     /** @param spaceIsScarce give back all garbage, also of files that have little */
     void run(boolean spaceIsScarce) throws IOException {
         for (SpaceUsage.FileUsage file : usage.files()) {
+            if (file.garbage() > 0) {
+                garbageSince.putIfAbsent(file.id(), clock.instant());
+            }
             if (store.isActive(file.volume(), file.file())
                     && isWorthwhile(file, spaceIsScarce)
-                    && (file.live() == 0 || file.total() >= store.options().fileBytes() / 8)) {
+                    && (file.live() == 0
+                            || hasOldGarbage(file)
+                            || file.total() >= store.options().fileBytes() / 8)) {
                 store.seal(file.volume());
             }
         }
+        garbageSince
+                .keySet()
+                .retainAll(usage.files().stream()
+                        .filter(file -> file.garbage() > 0)
+                        .map(SpaceUsage.FileUsage::id)
+                        .collect(Collectors.toSet()));
         // Counted after the seals: no extent is added to any of these files from now on.
         List<SpaceUsage.FileUsage> files = usage.files().stream()
                 .filter(file -> isWorthwhile(file, spaceIsScarce) && !store.isActive(file.volume(), file.file()))
@@ -87,7 +110,12 @@ final class ExtentCompaction {
         if (file.live() == 0 || !canPunchHoles) {
             return file.garbage() > file.live();
         }
-        return file.garbage() > (spaceIsScarce ? 0 : file.total() / WORTHWHILE_PART);
+        return file.garbage() > (spaceIsScarce || hasOldGarbage(file) ? 0 : file.total() / WORTHWHILE_PART);
+    }
+
+    private boolean hasOldGarbage(SpaceUsage.FileUsage file) {
+        Instant since = garbageSince.get(file.id());
+        return since != null && !clock.instant().isBefore(since.plus(MAX_GARBAGE_AGE));
     }
 
     private void deleteFiles(List<SpaceUsage.FileUsage> files) throws IOException {

@@ -86,7 +86,7 @@ public final class ExtentStore implements AutoCloseable {
         this.index = new ExtentIndex(directory.resolve("index"), resources);
         Files.createDirectories(directory.resolve("volumes"));
         this.directWrites = options.directWrites() && DirectIo.isSupported(directory);
-        this.compaction = new ExtentCompaction(this, index, usage, disk);
+        this.compaction = new ExtentCompaction(this, index, usage, disk, clock);
     }
 
     /**

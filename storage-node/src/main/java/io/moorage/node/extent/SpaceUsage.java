@@ -15,9 +15,13 @@ final class SpaceUsage {
         long garbage() {
             return total - live;
         }
+
+        FileId id() {
+            return new FileId(volume, file);
+        }
     }
 
-    private record FileId(long volume, long file) {}
+    record FileId(long volume, long file) {}
 
     private static final class Bytes {
         long total;

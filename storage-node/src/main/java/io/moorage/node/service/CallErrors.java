@@ -39,12 +39,14 @@ final class CallErrors {
             return call.detail();
         }
         if (thrown instanceof Refusal refusal) {
-            return ErrorDetail.newBuilder()
-                    .setCode(refusal.failure().getCode())
+            ErrorDetail.Builder detail = ErrorDetail.newBuilder();
+            if (refusal.failure().hasAskGroupId()) {
+                detail.setAskGroupId(refusal.failure().getAskGroupId());
+            }
+            return detail.setCode(refusal.failure().getCode())
                     .setMessage(refusal.failure().getMessage())
                     .setNotApplied(true)
                     .setHorizon(refusal.failure().getCurrentVersion())
-                    .setAskGroupId(refusal.failure().getAskGroupId())
                     .build();
         }
         if (thrown instanceof ExtentException extent) {

@@ -105,6 +105,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         UUID group = GrpcCalls.groupId(request.getGroupId());
         CommandValidator.check(request.getCommand());
         raft.formatUpgrade().check(group, request.getCommand());
+        raft.replica(group).store().checkHasNotLeft(request.getCommand());
         if (request.getCommand().hasHoldExtents()
                 && !request.getCommand().getHoldExtents().getReferenced()
                 && !request.getCommand()
@@ -138,10 +139,10 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
             case PUT, APPEND, COPY, MAKE_DIRECTORY, CREATE_VOLUME, COMPOSE, SET_ATTRIBUTES, HOLD_EXTENTS, MOVE_TREE ->
                 true;
             case COPY_AS_OF, RESTORE_STATE, START_CLONE, CONTINUE_CLONE -> true;
-            // The last steps of a migration must not fail: the volume is unavailable until they are done.
+
             case IMPORT_RECORDS ->
                 command.getImportRecords().hasNext()
-                        && !command.getImportRecords().hasActivation();
+                        && !command.getImportRecords().getSealed();
             case TRANSACT -> takesSpace(command.getTransact());
             default -> false;
         };
@@ -280,7 +281,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                 }
             }
             if (request.getId() == 0) {
-                response.addAllEmigrants(view.emigrants());
+                response.addAllEmigrants(view.emigrants()).setImported(view.hasImported());
                 view.importing().ifPresent(response::setImporting);
             }
             return Answer.newBuilder().setListVolumes(response);

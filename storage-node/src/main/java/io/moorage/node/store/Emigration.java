@@ -221,7 +221,7 @@ final class Emigration {
                         .map(Emigrant::getTargetGroupId)
                         .or(() -> VolumeImport.progress(reader)
                                 .filter(arriving -> arriving.getVolumeId() == id)
-                                .map(ImportProgress::getSourceGroupId));
+                                .map(arriving -> ByteString.EMPTY));
         if (other.isPresent()) {
             throw Volumes.redirected(id, other.get());
         }

@@ -69,7 +69,7 @@ public final class GroupStore implements AutoCloseable {
     /** State hash by log index, oldest first. */
     private final Map<Long, Long> recentHashes = new LinkedHashMap<>();
 
-    private Volumes volumes;
+    private volatile Volumes volumes;
     private Sessions sessions;
     private Leases leases;
     private volatile long nextLeaseEndMs;
@@ -286,6 +286,17 @@ public final class GroupStore implements AutoCloseable {
         return nextLeaseEndMs;
     }
 
+    /**
+     * Keeps a command about a volume that has migrated away out of the log, which must not get its keys and values any more.
+     *
+     * @throws Refusal UNAVAILABLE with the group to ask
+     */
+    public void checkHasNotLeft(Command command) {
+        if (!command.hasEmigrate()) {
+            volumes.checkHasNotLeft(command.getVolumeId());
+        }
+    }
+
     /** Opens a consistent snapshot for reading. Close it. */
     public StoreView view() {
         return new StoreView(store.view());
@@ -326,7 +337,7 @@ public final class GroupStore implements AutoCloseable {
             result = refused(context, changesBefore, refusal);
         }
         // A redirect must not be replayed: the request may come back when this group serves the volume.
-        if (result.getFailure().getAskGroupId().isEmpty()) {
+        if (!result.getFailure().hasAskGroupId()) {
             Result kept = context.format() < StoreLimits.MIGRATION_FORMAT
                     ? result
                     : result.toBuilder().setVolumeId(command.getVolumeId()).build();

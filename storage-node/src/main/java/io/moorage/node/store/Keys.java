@@ -29,6 +29,7 @@ final class Keys {
     static final byte[] LOANS_TO = ascii("loans0");
 
     static final byte[] IMPORT = ascii("import");
+    static final byte[] IMPORTED = ascii("imported");
     static final byte[] EMIGRANT_FROM = ascii("emigrant/");
     static final byte[] EMIGRANT_TO = ascii("emigrant0");
 

@@ -111,6 +111,11 @@ public final class StoreView implements AutoCloseable {
         return VolumeImport.progress(view);
     }
 
+    /** Whether a volume has migrated to this group. It may have been deleted since. */
+    public boolean hasImported() {
+        return VolumeImport.isComplete(view);
+    }
+
     /** Reads the next records of a volume that migrates. @throws Refusal CONFLICT if it does not */
     public ExportResponse export(ExportRequest request) {
         return VolumeExport.next(view, position, volume(request.getVolumeId()), request, VolumeExport.MAX_BYTES);

@@ -73,16 +73,17 @@ final class VolumeExport {
                 .orElseThrow(() -> Refusal.of(
                         ErrorCode.ERROR_CODE_CONFLICT, "volume " + request.getVolumeId() + " is not migrating"));
         VolumeExport export = new VolumeExport(source, volume, request, maxBytes);
-        if (request.hasProgress() && !export.progress.build().equals(request.getProgress())) {
-            // Discards what the target has. The next command begins anew.
-            return ExportResponse.newBuilder().setCommand(export.command).build();
-        }
         Migration migration = volume.getMigration();
         List<Keys.Range> ranges = new ArrayList<>(Keys.rangesOf(volume.getId()));
+        boolean isRestart = request.hasProgress() && !export.progress.build().equals(request.getProgress());
+        if (isRestart) {
+            // In a command of their own: the activation could still read what its own log entry deletes.
+            ranges.forEach(range -> export.add(deletion(range.family(), range.from(), range.to())));
+        }
         if (migration.getSealed()) {
             ranges.add(SESSIONS);
         }
-        boolean isCaughtUp = export.addJournal(volume) && export.addScan(ranges);
+        boolean isCaughtUp = !isRestart && export.addJournal(volume) && export.addScan(ranges);
         if (isCaughtUp && migration.getSealed()) {
             export.command.setActivation(Activation.newBuilder()
                     .setVolume(volume.toBuilder().clearMigration().setMigrations(volume.getMigrations() + 1))
@@ -92,7 +93,10 @@ final class VolumeExport {
                             .getInt()));
         }
         return ExportResponse.newBuilder()
-                .setCommand(export.command.setNext(export.progress).setSourceVersion(position.version()))
+                .setCommand(export.command
+                        .setNext(export.progress)
+                        .setSourceVersion(position.version())
+                        .setSealed(migration.getSealed()))
                 .setCaughtUp(isCaughtUp)
                 .build();
     }

@@ -29,6 +29,10 @@ final class VolumeImport {
                 .map(record -> Invariant.parse("the progress of an import", ImportProgress.parser(), record));
     }
 
+    static boolean isComplete(KeyValueReader reader) {
+        return reader.get(Family.META, Keys.IMPORTED) != null;
+    }
+
     /** @throws Refusal UNAVAILABLE during an import */
     static void checkNone(ApplyContext context) {
         if (progress(context.transaction).isPresent()) {
@@ -64,8 +68,7 @@ final class VolumeImport {
             activate(context, command.getActivation());
         } else {
             transaction.put(Family.META, Keys.IMPORT, command.getNext().toByteArray());
-            context.volumes.redirect(
-                    command.getNext().getVolumeId(), command.getNext().getSourceGroupId());
+            context.volumes.redirect(command.getNext().getVolumeId(), ByteString.EMPTY);
         }
     }
 
@@ -75,8 +78,17 @@ final class VolumeImport {
         if (!context.volumes.isEmpty()) {
             throw conflict("it has volumes");
         }
+        if (isComplete(context.transaction)) {
+            // The volume was deleted here. The sealed copy must not come back, because its extents are freed.
+            throw conflict("it has served the volume before");
+        }
         if (!progress(context.transaction).equals(expected)) {
             throw conflict("another command has continued its import");
+        }
+        if (command.hasExpected()
+                && command.hasNext()
+                && command.getExpected().getVolumeId() != command.getNext().getVolumeId()) {
+            throw conflict("it still has records of another one");
         }
         if (command.hasActivation() && command.getActivation().getStoreFormat() != context.format()) {
             throw conflict("it has store format " + context.format() + ", and the source has "
@@ -110,12 +122,13 @@ final class VolumeImport {
         volume.spec = volume.spec.toBuilder().setDedicated(true).build();
         volume.dirty = true;
         context.leases.load(context.transaction, volume.id);
+        context.transaction.put(Family.META, Keys.IMPORTED, new byte[0]);
         end(context, volume.id);
     }
 
     private static void end(ApplyContext context, long volume) {
         context.transaction.delete(Family.META, Keys.IMPORT);
-        context.volumes.redirect(volume, ByteString.EMPTY);
+        context.volumes.endRedirect(volume);
     }
 
     private static Refusal conflict(String why) {

@@ -18,6 +18,7 @@ import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
  * The volumes of a group, in memory and in the store, and the commands that create, change and delete them. Used by the apply
@@ -30,6 +31,9 @@ final class Volumes {
     /** The group to ask about a volume that is sealed, has left, or has not fully arrived. Such a volume is not in {@link #byId}. */
     private final Map<Long, ByteString> redirects = new TreeMap<>();
 
+    /** Targets of the volumes that have left. Other threads read it too. */
+    private final Map<Long, ByteString> emigrants = new ConcurrentSkipListMap<>();
+
     static Volumes load(KeyValueReader store) {
         Volumes volumes = new Volumes();
         try (Cursor cursor = store.range(Family.META, Keys.VOLUME_FROM, Keys.VOLUME_TO)) {
@@ -37,9 +41,9 @@ final class Volumes {
                 volumes.load(store, Invariant.parse("a volume", Volume.parser(), cursor.value()));
             }
         }
-        Emigration.emigrants(store).forEach(left -> volumes.redirect(left.getVolumeId(), left.getTargetGroupId()));
-        VolumeImport.progress(store)
-                .ifPresent(arriving -> volumes.redirect(arriving.getVolumeId(), arriving.getSourceGroupId()));
+        Emigration.emigrants(store).forEach(left -> volumes.emigrants.put(left.getVolumeId(), left.getTargetGroupId()));
+        volumes.redirects.putAll(volumes.emigrants);
+        VolumeImport.progress(store).ifPresent(arriving -> volumes.redirect(arriving.getVolumeId(), ByteString.EMPTY));
         return volumes;
     }
 
@@ -73,21 +77,30 @@ final class Volumes {
     /** Forgets a volume that has migrated, and frees its name. */
     void forget(VolumeState volume) {
         unload(volume);
+        emigrants.put(volume.id, volume.migration.getTargetGroupId());
         byName.remove(volume.spec.getName());
     }
 
-    /** @param group empty ends the redirect */
+    /** @param group empty: this one, later */
     void redirect(long id, ByteString group) {
-        if (group.isEmpty()) {
-            redirects.remove(id);
-        } else {
-            redirects.put(id, group);
-        }
+        redirects.put(id, group);
+    }
+
+    void endRedirect(long id) {
+        redirects.remove(id);
     }
 
     /** Whether the store may have records of a volume that must stay as they are. */
     boolean isRedirected(long id) {
         return redirects.containsKey(id);
+    }
+
+    /** Thread-safe. @throws Refusal UNAVAILABLE with the target, if the volume has migrated away */
+    void checkHasNotLeft(long id) {
+        ByteString target = emigrants.get(id);
+        if (target != null) {
+            throw redirected(id, target);
+        }
     }
 
     boolean isEmpty() {

@@ -47,6 +47,7 @@
  *     {@code Emigration}</td></tr>
  * <tr><td></td><td>"emigrant/", volume</td><td>{@code Emigrant}: the volume has migrated to another group</td></tr>
  * <tr><td></td><td>"import"</td><td>{@code ImportProgress}: a volume is migrating to this group, see {@code VolumeImport}</td></tr>
+ * <tr><td></td><td>"imported"</td><td>empty: a volume has migrated to this group</td></tr>
  * <tr><td>HEAD</td><td>volume, key</td><td>{@code Entry}: the current entry</td></tr>
  * <tr><td>VERSIONS</td><td>volume, key, 0 (1 byte), ~version</td><td>{@code Entry}: a noncurrent version, or a delete
  *     marker</td></tr>

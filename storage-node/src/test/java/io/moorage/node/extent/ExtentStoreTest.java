@@ -13,6 +13,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -48,12 +49,14 @@ class ExtentStoreTest {
     private boolean canPunchHoles = true;
     private ExtentStore store;
 
+    private volatile Instant now = Instant.now();
+
     @BeforeEach
     void open() throws IOException {
         store = ExtentStore.open(
                 directory,
                 OPTIONS,
-                InstantSource.system(),
+                () -> now,
                 executor,
                 new Disk() {
                     @Override
@@ -382,6 +385,20 @@ class ExtentStoreTest {
         assertThat(store.stats().garbageBytes()).isZero();
         assertThat(read(keys.get(4), 0, MIB / 3)).isEqualTo(data(MIB / 3, 4));
         assertThat(read(keys.get(6), 0, MIB / 3)).isEqualTo(data(MIB / 3, 6));
+    }
+
+    @Test
+    void littleGarbageInTheActiveFileDoesNotStay() throws Exception {
+        ExtentKey kept = write(1, 1, data(MIB / 2, 1), MIB / 2);
+        store.free(write(1, 2, data(100, 2), 100));
+        store.reclaim(false);
+        assertThat(store.stats().garbageBytes()).isPositive();
+        now = now.plus(ExtentCompaction.MAX_GARBAGE_AGE);
+        await().untilAsserted(() -> {
+            store.reclaim(false);
+            assertThat(store.stats().garbageBytes()).isZero();
+        });
+        assertThat(read(kept, 0, MIB / 2)).isEqualTo(data(MIB / 2, 1));
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Content;
+import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Emigrate;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ExpireLeases;
@@ -91,7 +92,7 @@ class MigrationProperties {
             dump.get(Family.META)
                     .keySet()
                     .removeIf(key -> new String(HexFormat.of().parseHex(key), StandardCharsets.ISO_8859_1)
-                            .matches("(?s)applied|format|sweep|(volume|emigrant|journal|release)/.*"));
+                            .matches("(?s)applied|format|sweep|imported|(volume|emigrant|journal|release)/.*"));
             return dump;
         }
     }
@@ -189,7 +190,7 @@ class MigrationProperties {
         source.emigrate(Emigrate.newBuilder().setSeal(true));
 
         assertThat(source.apply(late).getFailure().getAskGroupId()).isEqualTo(TARGET);
-        assertThat(target.apply(late).getFailure().getAskGroupId()).isEqualTo(SOURCE);
+        assertThat(target.apply(late).getFailure().hasAskGroupId()).isTrue();
         assertRedirectsReads(source);
         assertRedirectsReads(target);
         assertThat(source.emigrate(Emigrate.newBuilder().setCancel(true)).hasFailure())
@@ -206,6 +207,8 @@ class MigrationProperties {
         assertThat(target.apply(put))
                 .isEqualTo(first.toBuilder().setReplayed(true).build());
         assertThat(target.apply(late).getChange().getEntry().getVersion()).isGreaterThan(first.getVersion());
+        assertThatThrownBy(() -> source.store.checkHasNotLeft(late.build()))
+                .hasMessageContaining("changing its Raft group");
     }
 
     /** An audit that got an empty list of extents would free all of them. */
@@ -262,6 +265,18 @@ class MigrationProperties {
 
         importRecords(ImportRecords.newBuilder().setExpected(first.getNext()).build());
         assertThat(target.volumeRecords().values()).allMatch(Map::isEmpty);
+    }
+
+    @Example
+    void theSealedCopyDoesNotReplaceAVolumeThatWasDeletedInTheTarget() {
+        begin();
+        start();
+        source.emigrate(Emigrate.newBuilder().setSeal(true));
+        copy(VolumeExport.MAX_BYTES);
+        target.apply(Command.newBuilder()
+                .setVolumeId(VOLUME)
+                .setDeleteVolume(DeleteVolume.newBuilder().setForce(true)));
+        assertThat(importRecords(export(1)).getFailure().getMessage()).contains("has served the volume before");
     }
 
     private void begin() {

@@ -11,7 +11,6 @@ import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.GroupIds;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListVolumesResponse;
 import java.time.Duration;
@@ -66,7 +65,7 @@ public final class MigrationTasks {
         for (GroupSnapshot group : snapshot.ledGroups()) {
             String subject =
                     " of group " + group.id() + " of " + cluster.getMetadata().getUid();
-            boolean isMigrating = group.description().getMigratingOwnersCount() > 0
+            boolean isMigrating = group.description().getLeavingCount() > 0
                     || group.description().getImporting();
             if (isMigrating || sources.contains(group.id())) {
                 tasks.startSlow(
@@ -75,22 +74,16 @@ public final class MigrationTasks {
                         () -> new Round(cluster, client, volumes).migrate(group.id()),
                         () -> {});
             }
-            if (!isUpdating && unpurged(group).isPresent()) {
+            if (!isUpdating && VolumeMigration.unpurged(group).isPresent()) {
                 tasks.startSlow(
                         "files" + subject,
                         "purging them of an encrypted volume",
                         () -> new Round(cluster, client, volumes).purge(group.id()),
                         () -> {});
             }
-            isBusy |= isMigrating || unpurged(group).isPresent();
+            isBusy |= isMigrating || VolumeMigration.unpurged(group).isPresent();
         }
         return isBusy;
-    }
-
-    private static Optional<Emigrant> unpurged(GroupSnapshot group) {
-        return group.description().getEmigrantsList().stream()
-                .filter(emigrant -> !emigrant.getPurged())
-                .findFirst();
     }
 
     /** One look at a group. Asks the nodes again, because the caller's snapshot may be older than the last step. */
@@ -130,7 +123,7 @@ public final class MigrationTasks {
 
         void purge(GroupId id) {
             led(id).ifPresent(group ->
-                    unpurged(group).ifPresent(new VolumeMigration(client, snapshot, group)::purgeNext));
+                    VolumeMigration.unpurged(group).ifPresent(new VolumeMigration(client, snapshot, group)::purgeNext));
         }
 
         private void step(VolumeMigration migration, GroupId source, io.moorage.protocol.v1.Volume volume) {
@@ -153,17 +146,32 @@ public final class MigrationTasks {
             }
             GroupId targetId = ids.current(GroupId.of(volume.getMigration().getTargetGroupId()));
             Optional<GroupSnapshot> target = led(targetId);
-            if (target.isPresent() && migration.hasArrived(volume, targetId)) {
-                // API servers list the volume in the group that its status names.
-                if (resource.isEmpty()) {
-                    migration.finish(volume, target.get());
+            boolean isSealed = volume.getMigration().getSealed();
+            if (target.isPresent() && migration.hasArrived(targetId)) {
+                // Without the seal, the source was recovered from an old replica, and must stop serving at once.
+                // Otherwise the
+                // status has to name the target first, because API servers list the volume in that group.
+                if (!isSealed || resource.isEmpty() && VolumeMigration.isSettled(target.get())) {
+                    migration.finish(volume);
                 }
-            } else if (volume.getMigration().getSealed() || wanted.equals(Optional.of(targetId))) {
+            } else if (isSealed && isDeletedWithTarget(volume, targetId)) {
+                migration.finish(volume);
+            } else if (isSealed || wanted.equals(Optional.of(targetId))) {
                 target.ifPresent(group -> copy(migration, volume, group, resource));
             } else if (target.isPresent() || resource.isPresent()) {
-                // With neither, the source may have been recovered to a state before the seal.
+                // Either the target or the Volume's status has to confirm that the volume was not handed over.
                 migration.cancel(volume);
             }
+        }
+
+        /** Whether the volume was deleted after the hand-over, and its group was removed. */
+        private boolean isDeletedWithTarget(io.moorage.protocol.v1.Volume volume, GroupId target) {
+            return snapshot.isComplete()
+                    && snapshot.group(target).isEmpty()
+                    && resources.get().stream()
+                            .noneMatch(each -> each.getMetadata()
+                                    .getName()
+                                    .equals(volume.getSpec().getName()));
         }
 
         private void copy(

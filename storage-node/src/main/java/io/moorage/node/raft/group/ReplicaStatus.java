@@ -114,13 +114,16 @@ public record ReplicaStatus(
             bytes += owners.stream().mapToLong(ExtentOwner::getStoredBytes).sum();
             Set<ByteString> superseded = new LinkedHashSet<>(reading.view().predecessors());
             predecessors.forEach(group -> superseded.add(GroupId.bytes(group)));
+            volumes.stream()
+                    .filter(Volume::hasMigration)
+                    .forEach(volume -> status.addLeavingBuilder()
+                            .setVolumeId(volume.getId())
+                            .setOwnerId(volume.getOwnerId())
+                            .setTargetGroupId(volume.getMigration().getTargetGroupId()));
             boolean isImporting = reading.view().importing().isPresent();
             status.setVolumes(volumes.size() + (isImporting ? 1 : 0))
                     .setImporting(isImporting)
-                    .addAllMigratingOwners(volumes.stream()
-                            .filter(Volume::hasMigration)
-                            .map(Volume::getOwnerId)
-                            .toList())
+                    .setImported(reading.view().hasImported())
                     .addAllEmigrants(reading.view().emigrants())
                     .setPurgedIndex(replica.purgedIndex())
                     .setEntries(entries)
