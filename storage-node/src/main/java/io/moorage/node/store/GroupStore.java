@@ -288,7 +288,7 @@ public final class GroupStore implements AutoCloseable {
 
     /** Returns the ids of the clones for which the leader has to propose {@code ContinueClone}. */
     public List<Long> copyingVolumes() {
-        return List.copyOf(volumes.copying);
+        return List.copyOf(volumes.copying.keySet());
     }
 
     /** Returns the ids of the volumes for which the leader has to propose {@code ContinueRestore}. */

@@ -17,9 +17,7 @@ import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
@@ -30,10 +28,10 @@ final class Volumes {
     private final Map<Long, VolumeState> byId = new TreeMap<>();
     private final Map<String, VolumeState> byName = new TreeMap<>();
 
-    /** Ids of the usable clones that are unfinished. Thread-safe, like the next one. */
-    final Set<Long> copying = ConcurrentHashMap.newKeySet();
+    /** Names of the usable clones that are unfinished, by id. Other threads read this map and the next, so changes replace them. */
+    volatile Map<Long, String> copying = Map.of();
     /** Names of the volumes with a running {@link LargeRestore}, by id. */
-    final Map<Long, String> restoring = new ConcurrentHashMap<>();
+    volatile Map<Long, String> restoring = Map.of();
 
     /** The group to ask about a volume that is sealed, has left, or has not fully arrived. Such a volume is not in {@link #byId}. */
     private final Map<Long, ByteString> redirects = new TreeMap<>();
@@ -143,16 +141,17 @@ final class Volumes {
     }
 
     private void publishWork(VolumeState volume) {
-        if (volume.isUsableClone) {
-            copying.add(volume.id);
-        } else {
-            copying.remove(volume.id);
+        copying = with(copying, volume, volume.isUsableClone);
+        restoring = with(restoring, volume, volume.isBeingRestored());
+    }
+
+    private static Map<Long, String> with(Map<Long, String> names, VolumeState volume, boolean isIncluded) {
+        if (names.containsKey(volume.id) == isIncluded) {
+            return names;
         }
-        if (volume.isBeingRestored()) {
-            restoring.put(volume.id, volume.spec.getName());
-        } else {
-            restoring.remove(volume.id);
-        }
+        Map<Long, String> changed = new TreeMap<>(names);
+        changed.compute(volume.id, (id, name) -> isIncluded ? volume.spec.getName() : null);
+        return changed;
     }
 
     /** Returns a volume or its tombstone, or null. */
@@ -390,8 +389,8 @@ final class Volumes {
         }
         context.transaction.delete(Family.META, Keys.volume(volume.id));
         byId.remove(volume.id);
-        copying.remove(volume.id);
-        restoring.remove(volume.id);
+        copying = with(copying, volume, false);
+        restoring = with(restoring, volume, false);
         context.referenced.removeIf(extent -> extent.volumeId() == volume.id);
         context.released.removeIf(extent -> extent.volumeId() == volume.id);
         context.droppedVolumes.add(volume.id);
