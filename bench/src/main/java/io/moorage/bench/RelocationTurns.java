@@ -6,6 +6,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.placement.Relocation;
 import io.moorage.client.placement.SpaceBalance.Move;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.nio.file.Path;
@@ -73,8 +74,7 @@ public final class RelocationTurns implements Callable<Integer> {
             for (long i = 0; i < ByteSize.parse(stored) / extent; i++) {
                 files.put("stored-" + i, content);
             }
-            Thread mover = new Thread(() -> move(client), "mover");
-            mover.setDaemon(true);
+            Thread mover = DaemonThreads.named("mover").newThread(() -> move(client));
             mover.start();
             for (String size : sizes) {
                 byte[] value = KvClients.value(size);

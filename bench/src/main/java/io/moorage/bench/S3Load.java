@@ -1,10 +1,11 @@
 package io.moorage.bench;
 
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.PercentCoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.URLEncoder;
+import java.net.HttpURLConnection;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -145,8 +146,8 @@ public final class S3Load implements Callable<Integer> {
     private void createBucket() {
         try {
             send("PUT", "", "", BodyPublishers.noBody(), false);
-        } catch (IllegalStateException e) {
-            if (!e.getMessage().startsWith("HTTP 409")) {
+        } catch (RefusedException e) {
+            if (e.status != HttpURLConnection.HTTP_CONFLICT) {
                 throw e;
             }
         }
@@ -229,8 +230,7 @@ public final class S3Load implements Callable<Integer> {
     }
 
     private static String encoded(String text) {
-        return URLEncoder.encode(text.replace("&#43;", "+"), StandardCharsets.UTF_8)
-                .replace("+", "%20");
+        return PercentCoding.encode(text.replace("&#43;", "+"));
     }
 
     private void multipart(String key, byte[] body) {
@@ -291,8 +291,8 @@ public final class S3Load implements Callable<Integer> {
                     throw new IOException("HTTP 503 " + new String(in.readNBytes(300), StandardCharsets.UTF_8));
                 }
                 if (response.statusCode() >= 300) {
-                    throw new IllegalStateException("HTTP " + response.statusCode() + " "
-                            + new String(in.readNBytes(300), StandardCharsets.UTF_8));
+                    throw new RefusedException(
+                            response.statusCode(), new String(in.readNBytes(300), StandardCharsets.UTF_8));
                 }
                 byte[] kept = keep ? in.readAllBytes() : new byte[0];
                 // Read to the end, so that the connection can be reused.
@@ -330,6 +330,18 @@ public final class S3Load implements Callable<Integer> {
             System.out.printf(
                     "  %-14s %6.2f ms CPU/op  peak %5d MiB%n",
                     usage.name(), usage.cpuSeconds() * 1e3 / Math.max(1, summary.operations()), usage.peakMiB());
+        }
+    }
+
+    /** An error response that a retry would not change. */
+    private static final class RefusedException extends IllegalStateException {
+        private static final long serialVersionUID = 1L;
+
+        private final int status;
+
+        RefusedException(int status, String body) {
+            super("HTTP " + status + " " + body);
+            this.status = status;
         }
     }
 }

@@ -1,17 +1,14 @@
 package io.moorage.bench;
 
+import io.moorage.protocol.Hashes;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.HexFormat;
 import java.util.Map;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Signs S3 requests by Signature Version 4 with an unsigned payload, the cheapest way, so that the client does not
@@ -51,9 +48,9 @@ final class S3Signer {
         String canonical = method + "\n" + uri.getRawPath() + "\n" + query + "\nhost:" + host
                 + "\nx-amz-content-sha256:" + PAYLOAD + "\nx-amz-date:" + time + "\n\n" + HEADERS + "\n" + PAYLOAD;
         String toSign = "AWS4-HMAC-SHA256\n" + time + "\n" + day + SCOPE + "\n" + sha256(canonical);
-        byte[] key = hmac(("AWS4" + secret).getBytes(StandardCharsets.UTF_8), day);
+        byte[] key = Hashes.hmacSha256(("AWS4" + secret).getBytes(StandardCharsets.UTF_8), day);
         for (String part : new String[] {"us-east-1", "s3", "aws4_request"}) {
-            key = hmac(key, part);
+            key = Hashes.hmacSha256(key, part);
         }
         return HttpRequest.newBuilder(uri)
                 .method(method, body)
@@ -62,25 +59,10 @@ final class S3Signer {
                 .header(
                         "Authorization",
                         "AWS4-HMAC-SHA256 Credential=" + id + "/" + day + SCOPE + ", SignedHeaders=" + HEADERS
-                                + ", Signature=" + HexFormat.of().formatHex(hmac(key, toSign)));
+                                + ", Signature=" + HexFormat.of().formatHex(Hashes.hmacSha256(key, toSign)));
     }
 
     private static String sha256(String text) {
-        try {
-            return HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException(e);
-        }
-    }
-
-    private static byte[] hmac(byte[] key, String text) {
-        try {
-            Mac mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(key, "HmacSHA256"));
-            return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException(e);
-        }
+        return HexFormat.of().formatHex(Hashes.sha256(text));
     }
 }

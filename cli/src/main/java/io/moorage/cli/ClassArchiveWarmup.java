@@ -1,6 +1,7 @@
 package io.moorage.cli;
 
 import io.moorage.api.ApiServerMain;
+import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.cluster.Supervisor;
@@ -135,7 +136,7 @@ final class ClassArchiveWarmup {
             for (AutoCloseable each : started) {
                 each.close();
             }
-            cluster.delete();
+            ClusterDirectory.delete(cluster.directory());
         } catch (Exception e) {
             // Nobody reads messages of this program.
         }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.ApiClient;
@@ -168,9 +169,9 @@ public final class Session {
         if (ca.isPresent()) {
             server = server.trusting(Files.readString(ca.get()));
         }
-        Path usual = LocalCluster.credentials(dataDirectory());
+        Path usual = ClusterDirectory.credentials(dataDirectory());
         // The key of a local cluster is no business of other machines.
-        boolean offered = Files.exists(usual) && (server.isLoopback() || !LocalCluster.existsIn(dataDirectory()));
+        boolean offered = Files.exists(usual) && (server.isLoopback() || !ClusterDirectory.existsIn(dataDirectory()));
         Optional<Path> credentials = file(CREDENTIALS).or(() -> offered ? Optional.of(usual) : Optional.empty());
         return credentials.isPresent() ? withKey(server, credentials.get()) : server;
     }

@@ -76,21 +76,6 @@ public interface VersionedStore {
 
         /** @param contentType may be empty @param items in any order, with unique names */
         public record UserMetadata(String contentType, List<MetadataItem> items) {}
-
-        /** Copies the newest version, whole, with everything but its lock, unconditionally. */
-        public static CopyOptions of(String from, String to) {
-            return new CopyOptions(
-                    from,
-                    newest(),
-                    Optional.empty(),
-                    to,
-                    Optional.empty(),
-                    Optional.empty(),
-                    List.of(),
-                    ObjectLock.getDefaultInstance(),
-                    Precondition.getDefaultInstance(),
-                    Precondition.getDefaultInstance());
-        }
     }
 
     /** How to store the marker of a directory. @param key ends with "/"; the others are as in {@link ComposeOptions} */

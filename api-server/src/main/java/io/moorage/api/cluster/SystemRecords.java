@@ -146,17 +146,6 @@ public final class SystemRecords<T> {
                 .getReplaced();
     }
 
-    /** Deletes a record if it exists. @throws MoorageException PRECONDITION_FAILED if it has another version */
-    public void delete(String name, long version) {
-        try {
-            volumes.system().delete(prefix + name, condition(version), CallOptions.DEFAULT);
-        } catch (MoorageException e) {
-            if (e.code() != ErrorCode.ERROR_CODE_PRECONDITION_FAILED || e.currentVersion() != 0) {
-                throw e;
-            }
-        }
-    }
-
     /** All names that begin with {@code start}, in their order. */
     public List<String> names(String start) {
         List<String> names = new ArrayList<>();

@@ -3,12 +3,12 @@ package io.moorage.api.files;
 import com.google.protobuf.ByteString;
 import io.javalin.http.Context;
 import io.moorage.api.http.Problem;
+import io.moorage.protocol.Hashes;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
 import java.io.InputStream;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -133,11 +133,7 @@ final class Digests {
     }
 
     static MessageDigest newDigest(String algorithm) {
-        try {
-            return MessageDigest.getInstance(JAVA_NAMES.get(algorithm));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        return Hashes.newDigest(JAVA_NAMES.get(algorithm));
     }
 
     static String header(String algorithm, byte[] value) {

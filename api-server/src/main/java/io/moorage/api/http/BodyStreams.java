@@ -1,11 +1,11 @@
 package io.moorage.api.http;
 
+import io.moorage.protocol.Hashes;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -13,21 +13,13 @@ import java.util.concurrent.TimeoutException;
 final class BodyStreams {
     private BodyStreams() {}
 
-    static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
-    }
-
     /** A request body whose end is reached only if its SHA-256 is the one that was signed. */
     static final class SignedInputStream extends DigestInputStream {
         private final byte[] expected;
         private boolean verified;
 
         SignedInputStream(InputStream body, byte[] expected) {
-            super(body, sha256());
+            super(body, Hashes.newSha256());
             this.expected = expected;
         }
 

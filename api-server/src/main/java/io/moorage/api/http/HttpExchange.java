@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import io.javalin.http.Context;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.CallOptions;
+import io.moorage.protocol.Hashes;
 import io.moorage.protocol.v1.Consistency;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -212,7 +213,7 @@ public final class HttpExchange {
                 context.req().getRequestURI(),
                 query == null ? "" : query,
                 "");
-        MessageDigest digest = BodyStreams.sha256();
+        MessageDigest digest = Hashes.newSha256();
         digest.update(head.getBytes(StandardCharsets.UTF_8));
         ByteBuffer id = ByteBuffer.wrap(digest.digest(body));
         return callOptions().withIdempotencyKey(Optional.of(new UUID(id.getLong(), id.getLong())));

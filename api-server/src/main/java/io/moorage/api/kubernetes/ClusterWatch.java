@@ -327,4 +327,9 @@ final class ClusterWatch implements AutoCloseable {
         clusters.stop();
         pods.stop();
     }
+
+    /** Returns the rest of a wait that ends at a value of {@link System#nanoTime}; zero if it has ended. */
+    static Duration timeLeft(long end) {
+        return Duration.ofNanos(Math.max(0, end - System.nanoTime()));
+    }
 }

@@ -134,7 +134,7 @@ public final class KubernetesControlPlane implements ControlPlane {
                 .orElseThrow(() -> new MoorageException(
                         ErrorCode.ERROR_CODE_UNAVAILABLE,
                         "volume '" + name + "' is still being created: "
-                                + VolumeResources.show(there, live).reason(),
+                                + ManagedVolumes.of(there, live).reason(),
                         0,
                         false,
                         Duration.ofSeconds(1),

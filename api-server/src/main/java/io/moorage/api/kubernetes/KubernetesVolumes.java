@@ -1,6 +1,5 @@
 package io.moorage.api.kubernetes;
 
-import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.moorage.api.cluster.VolumeSettings;
@@ -14,7 +13,6 @@ import io.moorage.client.control.ControlPlane.VolumeRequest;
 import io.moorage.client.control.ControlPlane.VolumeUpdate;
 import io.moorage.client.control.ManagedVolume;
 import io.moorage.crds.CommonTypes.Reference;
-import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
@@ -23,32 +21,27 @@ import io.moorage.crds.VolumeSpec;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.protocol.v1.MetadataItem;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Shows, creates, changes and deletes volumes as Volume resources. Thread-safe. */
+/** Shows, creates and changes volumes as Volume resources; {@link VolumeDeletion} deletes them. Thread-safe. */
 final class KubernetesVolumes implements VolumeSettings {
-    private static final Logger LOG = LoggerFactory.getLogger(KubernetesVolumes.class);
     private static final int CONFLICT = 409;
-    /** Names to try for a volume that was a bucket. */
-    private static final int MAX_CANDIDATES = 10;
 
     private final KubernetesConnection kubernetes;
     private final ClusterWatch watch;
     private final LiveCluster live;
     private final KubernetesErrors errors;
     private final ResourcePatcher patcher;
+    private final VolumeDeletion deletion;
+    private final BucketCarryOver buckets;
 
     KubernetesVolumes(KubernetesConnection kubernetes, ClusterWatch watch, LiveCluster live, KubernetesErrors errors) {
         this.kubernetes = kubernetes;
@@ -56,6 +49,8 @@ final class KubernetesVolumes implements VolumeSettings {
         this.live = live;
         this.errors = errors;
         this.patcher = new ResourcePatcher(errors);
+        this.deletion = new VolumeDeletion(kubernetes, watch, live, patcher, this::read);
+        this.buckets = new BucketCarryOver(kubernetes, watch, live, errors, this::read);
     }
 
     List<ManagedVolume> all() {
@@ -155,36 +150,7 @@ final class KubernetesVolumes implements VolumeSettings {
 
     @Override
     public boolean carryOver(String directory, VolumeSpec spec, String origin) {
-        for (int number = 0; number < MAX_CANDIDATES; number++) {
-            String name = candidate(directory, number);
-            Optional<Volume> present = watch.volume(name).or(() -> Optional.ofNullable(read(name)));
-            if (present.filter(volume -> takesOver(volume, origin)).isPresent()) {
-                return VolumeResources.isUsable(present.get()) && !VolumeResources.isBeingDeleted(present.get());
-            }
-            if (present.isEmpty() && !name.equals(VolumeRef.SYSTEM) && !isRetained(name, origin)) {
-                createFrom(origin, name, spec);
-                if (number > 0) {
-                    LOG.warn(
-                            "the name of bucket {} belongs to another volume: its objects, which were in {}, are in the"
-                                    + " new bucket {} from now on",
-                            directory,
-                            origin,
-                            name);
-                }
-                return false;
-            }
-        }
-        throw conflict(directory, "exists already, and so do " + MAX_CANDIDATES + " others that begin with it");
-    }
-
-    /** All API servers choose the same name, so that only one of them can create the volume. */
-    private static String candidate(String directory, int number) {
-        if (number == 0) {
-            return directory;
-        }
-        String suffix = number == 1 ? "-bucket" : "-bucket-" + number;
-        int length = Math.min(directory.length(), VolumeResources.MAX_NAME_LENGTH - suffix.length());
-        return directory.substring(0, length).replaceAll("[-.]+$", "") + suffix;
+        return buckets.carryOver(directory, spec, origin);
     }
 
     private Volume read(String name) {
@@ -193,44 +159,6 @@ final class KubernetesVolumes implements VolumeSettings {
         } catch (KubernetesClientException e) {
             throw errors.of(e, "get volume '" + name + "'");
         }
-    }
-
-    private boolean takesOver(Volume volume, String origin) {
-        Map<String, String> annotations = volume.getMetadata().getAnnotations();
-        return watch.belongsToCluster(volume)
-                && annotations != null
-                && origin.equals(annotations.get(Moorage.CARRIED_OVER_FROM));
-    }
-
-    /** Whether the storage nodes keep the data of a deleted Volume of this name, which a new one would adopt. */
-    private boolean isRetained(String name, String origin) {
-        MetadataItem unfinished = MetadataItem.newBuilder()
-                .setName(Moorage.CARRIED_OVER_FROM)
-                .setValue(origin)
-                .build();
-        return live.reportedVolumes().stream()
-                .map(volume -> volume.volume().getSpec())
-                .anyMatch(spec ->
-                        spec.getName().equals(name) && !spec.getLabelsList().contains(unfinished));
-    }
-
-    private void createFrom(String origin, String name, VolumeSpec spec) {
-        Volume volume = new Volume();
-        volume.setMetadata(new ObjectMetaBuilder()
-                .withName(name)
-                .withNamespace(kubernetes.namespace())
-                .addToAnnotations(Moorage.CARRIED_OVER_FROM, origin)
-                .build());
-        volume.setSpec(spec);
-        try {
-            kubernetes.client().resource(volume).create();
-        } catch (KubernetesClientException e) {
-            // Another API server may have created it just now; the next call sees that.
-            if (e.getCode() != CONFLICT) {
-                throw errors.of(e, "create volume '" + name + "'");
-            }
-        }
-        watch.forgetQuery(name);
     }
 
     /** @param existed whether there was an equal volume */
@@ -295,7 +223,7 @@ final class KubernetesVolumes implements VolumeSettings {
     /** The operator would give a new Volume the data of a deleted one of its name, instead of cloning. */
     private void checkAdoptsNothing(String name) {
         if (!live.stored(name).isEmpty() && read(name) == null) {
-            throw conflict(
+            throw VolumeResources.conflict(
                     name,
                     "was deleted, but its data is still stored; choose another name for the clone, or delete that data with force");
         }
@@ -304,25 +232,22 @@ final class KubernetesVolumes implements VolumeSettings {
     private Volume existing(VolumeRequest request) {
         Volume volume = read(request.name());
         if (volume == null || VolumeResources.isBeingDeleted(volume)) {
-            throw conflict(request.name(), "is being deleted; create it again when it is gone");
+            throw VolumeResources.conflict(request.name(), "is being deleted; create it again when it is gone");
         }
         if (!watch.belongsToCluster(volume)) {
-            throw conflict(
+            throw VolumeResources.conflict(
                     request.name(), "exists already, in another StorageCluster of the namespace; choose another name");
         }
         if (request.cloneFrom()
                 .filter(origin -> !VolumeResources.isCloneOf(volume, origin))
                 .isPresent()) {
-            throw conflict(request.name(), "exists already, and is no clone of that state; choose another name");
+            throw VolumeResources.conflict(
+                    request.name(), "exists already, and is no clone of that state; choose another name");
         }
         if (!VolumeResources.matches(volume, request)) {
-            throw conflict(request.name(), "exists already, with other settings; change it with PATCH");
+            throw VolumeResources.conflict(request.name(), "exists already, with other settings; change it with PATCH");
         }
         return volume;
-    }
-
-    private static MoorageException conflict(String name, String why) {
-        return new MoorageException(ErrorCode.ERROR_CODE_ALREADY_EXISTS, "volume '" + name + "' " + why);
     }
 
     /** 3, or 1 on fewer than 3 nodes. If no group of the cluster has that many replicas, as many as the largest groups have. */
@@ -348,7 +273,7 @@ final class KubernetesVolumes implements VolumeSettings {
                     checkGrowth(require(name, volume), update);
                     return VolumeResources.patch(volume, update);
                 },
-                () -> notFound(name));
+                () -> VolumeResources.notFound(name));
         long generation = generation(patched);
         Volume after =
                 await(patched, volume -> generation(volume) >= generation && VolumeResources.isObserved(volume), end);
@@ -366,9 +291,9 @@ final class KubernetesVolumes implements VolumeSettings {
                     VolumeSpec before = require(name, volume).getSpec();
                     return new JsonPatch(volume).change("/spec", before, change.apply(before));
                 },
-                () -> notFound(name));
+                () -> VolumeResources.notFound(name));
         Predicate<Volume> inEffect = effect == Effect.ON_API_SERVERS ? volume -> true : VolumeResources::isObserved;
-        watch.await(() -> current(name, patched).filter(inEffect).isPresent(), left(end));
+        watch.await(() -> current(name, patched).filter(inEffect).isPresent(), ClusterWatch.timeLeft(end));
         Volume after = current(name, patched).orElse(patched);
         if (current(name, patched).filter(inEffect).isEmpty()) {
             throw notInEffect("the new settings of volume '" + name + "' are not in effect yet", after);
@@ -397,125 +322,19 @@ final class KubernetesVolumes implements VolumeSettings {
                 .filter(cluster -> cluster.getStatus() != null)
                 .flatMap(cluster -> cluster.getStatus().deletedVolumes().stream())
                 .filter(volume -> live.mayStore(GroupId.parse(volume.group()), volume.name()))
-                .map(VolumeResources::show)
+                .map(ManagedVolumes::of)
                 .map(volume -> volume.withEncryption(storedEncryption(volume)))
                 .toList();
     }
 
     Optional<ManagedVolume> delete(String name, boolean force, Duration wait) {
-        if (name.equals(VolumeRef.SYSTEM)) {
-            throw new MoorageException(
-                    ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
-                    "volume 'system' belongs to the cluster and cannot be deleted");
-        }
-        long end = System.nanoTime() + wait.toNanos();
-        if (read(name) == null) {
-            deleteRemains(name, force);
-            return Optional.empty();
-        }
-        Resource<Volume> resource = resource(name);
-        Volume deleted = patcher.retry(resource, "delete volume '" + name + "'", () -> notFound(name), volume -> {
-            if (!watch.belongsToCluster(volume)) {
-                throw notFound(name);
-            }
-            // The data first: if the name were free before, a new volume could adopt the data and lose it.
-            VolumeResources.home(volume)
-                    .ifPresentOrElse(home -> deleteData(home, force), () -> deletePendingClone(volume, force));
-            resource.lockResourceVersion(volume.getMetadata().getResourceVersion())
-                    .delete();
-            return volume;
-        });
-        watch.forgetQuery(name);
-        Optional<Volume> left = awaitGone(name, deleted, end);
-        live.invalidate();
-        return left.map(this::show);
-    }
-
-    /** Deletes the data of a clone that the status does not name yet. Otherwise the next volume of its name could adopt it. */
-    private void deletePendingClone(Volume volume, boolean force) {
-        if (volume.getSpec().cloneFrom() == null) {
-            return;
-        }
-        MetadataItem label = MetadataItem.newBuilder()
-                .setName(Moorage.CLONED_FOR)
-                .setValue(volume.getMetadata().getUid())
-                .build();
-        for (VolumeRef stored : live.stored(volume.getMetadata().getName())) {
-            live.reportedVolume(stored)
-                    .filter(clone -> clone.volume().getSpec().getLabelsList().contains(label))
-                    .ifPresent(clone -> live.delete(stored, force));
-        }
-    }
-
-    /** Deletes what the storage nodes have of a volume that was deleted before. */
-    private void deleteRemains(String name, boolean force) {
-        if (live.abandonIfLocked(name, group -> true, force)) {
-            return;
-        }
-        List<VolumeRef> remains = live.stored(name);
-        if (remains.isEmpty()) {
-            throw notFound(name);
-        }
-        remains.forEach(volume -> deleteData(volume, force));
-    }
-
-    /** Deletes a volume on the storage nodes. Keeps an empty one that snapshots need; the operator deletes it after them. */
-    private void deleteData(VolumeRef volume, boolean force) {
-        if (live.abandonIfLocked(volume.name(), volume.group()::equals, force)) {
-            return;
-        }
-        if (!force) {
-            checkIsEmpty(volume);
-        }
-        try {
-            live.delete(volume, force);
-        } catch (MoorageException e) {
-            if (e.code() == ErrorCode.ERROR_CODE_NOT_EMPTY) {
-                checkIsEmpty(volume);
-            } else if (e.code() != ErrorCode.ERROR_CODE_VOLUME_NOT_FOUND) {
-                throw e;
-            }
-        }
-    }
-
-    private void checkIsEmpty(VolumeRef volume) {
-        long entries = live.entriesNow(volume.group(), volume.id());
-        if (entries > 0) {
-            throw new MoorageException(
-                    ErrorCode.ERROR_CODE_NOT_EMPTY,
-                    "volume '" + volume.name() + "' holds " + entries
-                            + (entries == 1 ? " entry" : " entries")
-                            + "; delete them first, or use force, which deletes them all");
-        }
-    }
-
-    /** Returns the volume if it still exists at the end of the wait. */
-    private Optional<Volume> awaitGone(String name, Volume deleted, long end) {
-        while (true) {
-            watch.await(
-                    () -> watch.volume(name)
-                            .filter(volume -> VolumeResources.sameObject(volume, deleted))
-                            .isEmpty(),
-                    left(end));
-            // Confirms with Kubernetes, because a new volume may not have arrived by the watch yet.
-            Optional<Volume> there;
-            try {
-                there = Optional.ofNullable(resource(name).get())
-                        .filter(volume -> VolumeResources.sameObject(volume, deleted));
-            } catch (KubernetesClientException e) {
-                throw errors.of(e, "get volume '" + name + "'");
-            }
-            if (there.isEmpty() || left(end).isZero()) {
-                return there;
-            }
-            watch.await(() -> false, min(left(end), Duration.ofMillis(200)));
-        }
+        return deletion.delete(name, force, wait).map(this::show);
     }
 
     /** Waits until the volume meets the condition, and returns its state then, or at the end of the wait. */
     private Volume await(Volume there, Predicate<Volume> condition, long end) {
         String name = there.getMetadata().getName();
-        watch.await(() -> current(name, there).filter(condition).isPresent(), left(end));
+        watch.await(() -> current(name, there).filter(condition).isPresent(), ClusterWatch.timeLeft(end));
         return current(name, there).orElse(there);
     }
 
@@ -526,23 +345,15 @@ final class KubernetesVolumes implements VolumeSettings {
                 .filter(volume -> generation(volume) >= generation(seen));
     }
 
-    private static Duration left(long end) {
-        return Duration.ofNanos(Math.max(0, end - System.nanoTime()));
-    }
-
-    private static Duration min(Duration one, Duration other) {
-        return one.compareTo(other) < 0 ? one : other;
-    }
-
     private Volume require(String name, Volume volume) {
         if (!watch.belongsToCluster(volume) || VolumeResources.isBeingDeleted(volume)) {
-            throw notFound(name);
+            throw VolumeResources.notFound(name);
         }
         return volume;
     }
 
     private ManagedVolume show(Volume volume) {
-        ManagedVolume shown = VolumeResources.show(volume, live);
+        ManagedVolume shown = ManagedVolumes.of(volume, live);
         return shown.withEncryption(VolumeResources.encryption(volume)
                 .map(state -> new ManagedVolume.EncryptionState(
                         storedEncryption(shown).orElse(state).keySecret(),
@@ -573,9 +384,5 @@ final class KubernetesVolumes implements VolumeSettings {
 
     private Resource<Volume> resource(String name) {
         return kubernetes.resource(Volume.class, name);
-    }
-
-    private static MoorageException notFound(String name) {
-        return new MoorageException(ErrorCode.ERROR_CODE_VOLUME_NOT_FOUND, "there is no volume '" + name + "'");
     }
 }

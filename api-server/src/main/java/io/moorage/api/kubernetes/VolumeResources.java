@@ -15,7 +15,6 @@ import io.moorage.client.control.ManagedVolume;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.S3SettingsBuilder;
-import io.moorage.crds.StorageClusterStatus.DeletedVolume;
 import io.moorage.crds.ValidationRules;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec;
@@ -29,13 +28,9 @@ import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.protocol.v1.MetadataItem;
-import io.moorage.protocol.v1.VersioningState;
-import io.moorage.protocol.v1.VolumeUsage;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -43,7 +38,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** Converts volumes between the REST API and Volume resources. */
+/** Turns requests of the REST API into Volume resources and patches, and reads the fields of these resources. */
 final class VolumeResources {
     private static final Pattern NAME = Pattern.compile(ValidationRules.DNS_SUBDOMAIN);
 
@@ -227,7 +222,7 @@ final class VolumeResources {
     }
 
     /** Converts the retention of the change feed. */
-    private static ChangeRetention retention(ChangeFeed feed) {
+    static ChangeRetention retention(ChangeFeed feed) {
         if (feed == null) {
             return ChangeRetention.getDefaultInstance();
         }
@@ -258,7 +253,7 @@ final class VolumeResources {
         return all;
     }
 
-    private static Map<String, String> labels(Volume volume) {
+    static Map<String, String> labels(Volume volume) {
         Map<String, String> labels = volume.getMetadata().getLabels();
         return labels == null ? Map.of() : labels;
     }
@@ -310,11 +305,11 @@ final class VolumeResources {
                 .map(Condition::getMessage);
     }
 
-    private static Optional<Condition> ready(Volume volume) {
+    static Optional<Condition> ready(Volume volume) {
         return condition(volume, Moorage.READY);
     }
 
-    private static Optional<Condition> condition(Volume volume, String type) {
+    static Optional<Condition> condition(Volume volume, String type) {
         return volume.getStatus() == null
                 ? Optional.empty()
                 : volume.getStatus().conditions().stream()
@@ -336,7 +331,7 @@ final class VolumeResources {
     }
 
     /** 0 = unlimited. */
-    private static long quotaBytes(VolumeSpec spec) {
+    static long quotaBytes(VolumeSpec spec) {
         if (spec.size() == null) {
             return 0;
         }
@@ -345,7 +340,7 @@ final class VolumeResources {
     }
 
     /** 0 = unlimited. */
-    private static long quotaEntries(VolumeSpec spec) {
+    static long quotaEntries(VolumeSpec spec) {
         return spec.maxEntries() == null ? 0 : spec.maxEntries();
     }
 
@@ -361,7 +356,7 @@ final class VolumeResources {
         };
     }
 
-    private static Consistency consistency(io.moorage.crds.VolumeSpec.Consistency consistency) {
+    static Consistency consistency(io.moorage.crds.VolumeSpec.Consistency consistency) {
         return switch (consistency) {
             case STRONG -> Consistency.CONSISTENCY_STRONG;
             case QUORUM -> Consistency.CONSISTENCY_QUORUM;
@@ -369,112 +364,7 @@ final class VolumeResources {
         };
     }
 
-    /** The volume as the REST API shows it: the spec from the resource, usage and health from its home group. */
-    static ManagedVolume show(Volume resource, LiveCluster live) {
-        Optional<VolumeRef> home = home(resource);
-        int replicas = resource.getSpec().replicas();
-        if (isBeingDeleted(resource)) {
-            return new ManagedVolume(
-                    merged(resource, home, live),
-                    home.map(VolumeRef::group).orElse(null),
-                    replicas,
-                    ManagedVolume.Phase.DELETING,
-                    reason(resource, "it is being deleted"),
-                    List.of());
-        }
-        if (home.isEmpty()) {
-            return new ManagedVolume(
-                    merged(resource, home, live),
-                    null,
-                    replicas,
-                    ManagedVolume.Phase.PENDING,
-                    reason(resource, "the operator has not created it yet"),
-                    List.of());
-        }
-        ManagedVolume status =
-                ManagedVolume.of(merged(resource, home, live), home.get().group(), replicas, live.snapshot());
-        Optional<Condition> refused = condition(resource, Moorage.DEGRADED)
-                .filter(degraded -> Moorage.OVERCOMMITTED.equals(degraded.getReason()));
-        if (status.phase() == ManagedVolume.Phase.READY && refused.isPresent()) {
-            // It works, but lacks a requested feature or size. Other reasons repeat what the nodes report here
-            // directly.
-            return new ManagedVolume(
-                    status.volume(),
-                    status.group(),
-                    replicas,
-                    ManagedVolume.Phase.DEGRADED,
-                    refused.get().getMessage(),
-                    status.members());
-        }
-        return status;
-    }
-
-    /** A volume that does not exist any more, and whose data the storage nodes have. */
-    static ManagedVolume show(DeletedVolume deleted) {
-        var volume = io.moorage.protocol.v1.Volume.newBuilder()
-                .setSpec(io.moorage.protocol.v1.VolumeSpec.newBuilder().setName(deleted.name()))
-                .setUsage(VolumeUsage.newBuilder()
-                        .setEntries(deleted.entries() == null ? 0 : deleted.entries())
-                        .setLogicalBytes(deleted.logicalBytes() == null ? 0 : deleted.logicalBytes()));
-        String fate = deleted.message() != null
-                ? "its data cannot be deleted: " + deleted.message()
-                : deleted.expirationTime() != null
-                        ? "its data will be deleted at " + deleted.expirationTime()
-                        : "its data stays, because its deletionPolicy was Retain";
-        return new ManagedVolume(
-                volume.build(),
-                GroupId.parse(deleted.group()),
-                0,
-                ManagedVolume.Phase.DELETED,
-                fate + "; a new volume of this name has it again",
-                List.of());
-    }
-
-    private static io.moorage.protocol.v1.Volume merged(Volume resource, Optional<VolumeRef> home, LiveCluster live) {
-        var spec = io.moorage.protocol.v1.VolumeSpec.newBuilder()
-                .setName(resource.getMetadata().getName())
-                .setQuotaBytes(quotaBytes(resource.getSpec()))
-                .setQuotaEntries(quotaEntries(resource.getSpec()))
-                .setConsistency(consistency(resource.getSpec().consistency()))
-                .setChanges(retention(resource.getSpec().changes()))
-                .setVersioning(
-                        switch (resource.getSpec().versioning()) {
-                            case DISABLED -> VersioningState.VERSIONING_STATE_UNVERSIONED;
-                            case ENABLED -> VersioningState.VERSIONING_STATE_ENABLED;
-                            case SUSPENDED -> VersioningState.VERSIONING_STATE_SUSPENDED;
-                        });
-        new TreeMap<>(labels(resource))
-                .forEach((name, value) ->
-                        spec.addLabels(MetadataItem.newBuilder().setName(name).setValue(value)));
-        io.moorage.protocol.v1.Volume known = home.map(
-                        ref -> live.volumes(ref.group()).get(ref.id()))
-                // The cache may be older than the last step of a clone.
-                .filter(cached -> !cached.hasCloning())
-                .orElseGet(() -> fromStatus(resource));
-        spec.getFormBuilder()
-                .setCodec(Codec.valueOf(
-                        "CODEC_" + resource.getSpec().compression().name()))
-                .setDeduplicate(resource.getSpec().deduplication());
-        spec.setHistoryWindowMs(known.getSpec().getHistoryWindowMs());
-        return known.toBuilder().setSpec(spec).build();
-    }
-
-    /** Usage as the operator last wrote it to the status. */
-    private static io.moorage.protocol.v1.Volume fromStatus(Volume resource) {
-        io.moorage.protocol.v1.Volume.Builder volume =
-                io.moorage.protocol.v1.Volume.newBuilder().setCreatedAtMs(createdAt(resource));
-        var status = resource.getStatus();
-        if (status != null) {
-            volume.setId(status.volumeId() == null ? 0 : status.volumeId())
-                    .setUsage(VolumeUsage.newBuilder()
-                            .setEntries(status.entries() == null ? 0 : status.entries())
-                            .setLogicalBytes(status.logicalBytes() == null ? 0 : status.logicalBytes())
-                            .setStoredBytes(status.usedBytes() == null ? 0 : status.usedBytes()));
-        }
-        return volume.build();
-    }
-
-    private static long createdAt(Volume resource) {
+    static long createdAt(Volume resource) {
         try {
             return Instant.parse(resource.getMetadata().getCreationTimestamp()).toEpochMilli();
         } catch (DateTimeParseException | NullPointerException e) {
@@ -482,10 +372,11 @@ final class VolumeResources {
         }
     }
 
-    private static String reason(Volume resource, String otherwise) {
-        return ready(resource)
-                .filter(ready -> !"True".equals(ready.getStatus()))
-                .map(ready -> ready.getReason() + ": " + ready.getMessage())
-                .orElse(otherwise);
+    static MoorageException notFound(String name) {
+        return new MoorageException(ErrorCode.ERROR_CODE_VOLUME_NOT_FOUND, "there is no volume '" + name + "'");
+    }
+
+    static MoorageException conflict(String name, String why) {
+        return new MoorageException(ErrorCode.ERROR_CODE_ALREADY_EXISTS, "volume '" + name + "' " + why);
     }
 }

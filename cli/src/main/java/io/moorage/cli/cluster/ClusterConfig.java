@@ -67,8 +67,11 @@ public record ClusterConfig(
             throw Failure.usage("there is no file " + file + "; `moorage config " + file + "` writes one");
         }
         ClusterConfig config;
-        try {
-            config = YAML.readValue(file.toFile(), ClusterConfig.class);
+        try (JsonParser parser = YAML.createParser(file.toFile())) {
+            if (parser.nextToken() == null) {
+                return new ClusterConfig(null, null, null, null, null, null);
+            }
+            config = YAML.readValue(parser, ClusterConfig.class);
         } catch (UnrecognizedPropertyException e) {
             throw Failure.usage(file + ": field '" + field(e) + "' is not known; known ones are "
                     + e.getKnownPropertyIds().stream()
@@ -76,9 +79,6 @@ public record ClusterConfig(
                             .sorted()
                             .collect(Collectors.joining(", ")));
         } catch (JsonMappingException e) {
-            if (e.getPath().isEmpty() && e.getOriginalMessage().startsWith("No content")) {
-                return new ClusterConfig(null, null, null, null, null, null);
-            }
             throw Failure.usage(
                     e.getPath().isEmpty()
                             ? file + " must have lines such as nodes: 3"

@@ -10,11 +10,8 @@ import io.moorage.cli.process.ProcessFiles;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.Endpoint;
 import io.moorage.localkubernetes.Kubeconfig;
-import io.moorage.localkubernetes.LocalKubernetes;
-import io.moorage.localkubernetes.controllers.VolumeClaims;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.protocol.BuildVersion;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,29 +20,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
  * A cluster of processes on this machine: a {@link Supervisor}, and the storage nodes and API servers that it runs as
- * pods of the StorageCluster "local" in the namespace "default". Everything is in one directory:
- *
- * <pre>
- * cluster.json   settings that the cluster was created with ({@link ClusterFile})
- * lock           held by the command that starts or stops something
- * kubeconfig     address and credentials of the Kubernetes API
- * credentials    access key of the user admin, in the format of the AWS tools
- * curlrc         the same for curl
- * ca.crt         CA of the StorageCluster
- * backup.key     password that encrypts backups; absent before the first one
- * kubernetes/    resources
- * config/        configuration files and Secrets of the pods
- * run/           pid files, marker files, and logs unless they have another directory
- * data/          volumes of the pods: what storage nodes store
- * </pre>
- *
- * <p>Only the owner can enter the directory.
+ * pods of the StorageCluster "local" in the namespace "default". {@link ClusterDirectory} has its files.
  */
 public final class LocalCluster {
     /** Name of the StorageCluster. */
@@ -53,24 +33,6 @@ public final class LocalCluster {
 
     public static final String SUPERVISOR = "supervisor";
 
-    private static final String LOCK = "lock";
-    private static final String CREDENTIALS = "credentials";
-    private static final String CURL_CONFIG = "curlrc";
-    private static final String CA = "ca.crt";
-    /** The password of backups, which `moorage backup` writes. It is not deleted with the cluster, because the backups outlive that. */
-    public static final String BACKUP_KEY = "backup.key";
-
-    private static final Set<String> ENTRIES = Set.of(
-            ClusterFile.NAME,
-            LOCK,
-            Kubeconfig.FILE,
-            CREDENTIALS,
-            CURL_CONFIG,
-            CA,
-            "config",
-            "run",
-            "data",
-            "kubernetes");
     private static final String NODE_PREFIX = NAME + "-node-";
     private static final String API_PREFIX = NAME + "-api-";
     private static final String FIRST_API_SERVER = API_PREFIX + 0;
@@ -106,47 +68,6 @@ public final class LocalCluster {
         return ClusterFile.read(directory).map(file -> new LocalCluster(directory, file));
     }
 
-    /** Whether there is a cluster in a directory, also one that this version cannot use. */
-    public static boolean existsIn(Path directory) {
-        return Files.exists(directory.resolve(ClusterFile.NAME));
-    }
-
-    /** @throws Failure unless the directory is missing, empty except for the key of backups, or a cluster's */
-    public static void checkUsable(Path directory) throws IOException {
-        if (Files.exists(directory) && !Files.isDirectory(directory)) {
-            throw Failure.usage(directory + " is not a directory; name another one with --data");
-        }
-        if (!Files.exists(directory) || ClusterFile.read(directory).isPresent()) {
-            return;
-        }
-        try (var entries = Files.list(directory)) {
-            Optional<Path> foreign = entries.filter(entry -> !Set.of(LOCK, BACKUP_KEY)
-                            .contains(entry.getFileName().toString()))
-                    .findFirst();
-            if (foreign.isPresent()) {
-                throw Failure.of(
-                        ExitCode.CONFLICT,
-                        directory + " is not a cluster's directory, and is not empty (it contains "
-                                + foreign.get().getFileName() + "); name another one with --data");
-            }
-        }
-    }
-
-    /**
-     * Locks a directory for a command that starts or stops something in it. Creates the directory if it is missing, and
-     * closes an existing one to other users. Closing the result, or the end of this process, releases the lock.
-     *
-     * @throws Failure if another command has the lock
-     */
-    public static Closeable lock(Path directory) throws IOException {
-        PrivateFiles.createDirectory(directory);
-        return LocalKubernetes.tryLock(directory.resolve(LOCK))
-                .orElseThrow(() -> Failure.of(
-                        ExitCode.CONFLICT,
-                        "another command is starting or stopping something in " + directory
-                                + "; try again when it is done"));
-    }
-
     /**
      * Creates a cluster, if its ports are free. Nothing is started.
      *
@@ -156,7 +77,7 @@ public final class LocalCluster {
      */
     public static LocalCluster create(Path directory, int nodes, int apiPort, int portBase, int heapMiB)
             throws IOException {
-        checkUsable(directory);
+        ClusterDirectory.checkUsable(directory);
         int api = apiPort != 0 ? apiPort : portBase == 0 ? 8000 : portBase;
         ClusterFile file = ClusterFile.create(BuildVersion.CURRENT, nodes, api, portBase, heapMiB);
         List<PortPlan.Port> ports = new ArrayList<>();
@@ -199,23 +120,18 @@ public final class LocalCluster {
 
     private Endpoint endpoint(String url) throws IOException {
         Endpoint api = Endpoint.of(url).withRemedy("`moorage up` creates them");
-        if (file.tls() && Files.exists(directory.resolve(CA))) {
-            api = api.trusting(Files.readString(directory.resolve(CA)));
+        if (file.tls() && Files.exists(directory.resolve(ClusterDirectory.CA))) {
+            api = api.trusting(Files.readString(directory.resolve(ClusterDirectory.CA)));
         }
-        Path credentials = credentials(directory);
+        Path credentials = ClusterDirectory.credentials(directory);
         return Files.exists(credentials)
                 ? api.withKey(AccessKey.read(credentials), "`moorage up` writes the present ones to " + credentials)
                 : api;
     }
 
-    /** File with the access key of the user admin. */
-    public static Path credentials(Path directory) {
-        return directory.resolve(CREDENTIALS);
-    }
-
     /** Configuration file for curl. */
     public Path curlConfig() {
-        return directory.resolve(CURL_CONFIG);
+        return directory.resolve(ClusterDirectory.CURL_CONFIG);
     }
 
     /** File for kubectl. */
@@ -236,10 +152,12 @@ public final class LocalCluster {
 
     /** Writes the files with which commands, curl and S3 clients authenticate. @param ca of the StorageCluster, in PEM */
     void writeCredentials(AccessKey key, String ca) throws IOException {
-        PrivateFiles.replace(directory.resolve(CA), ca);
-        key.write(credentials(directory));
+        PrivateFiles.replace(directory.resolve(ClusterDirectory.CA), ca);
+        key.write(ClusterDirectory.credentials(directory));
         String user = "user = \"" + key.id() + ":" + key.secret() + "\"\n";
-        PrivateFiles.replace(curlConfig(), file.tls() ? user + "cacert = \"" + directory.resolve(CA) + "\"\n" : user);
+        PrivateFiles.replace(
+                curlConfig(),
+                file.tls() ? user + "cacert = \"" + directory.resolve(ClusterDirectory.CA) + "\"\n" : user);
     }
 
     public ManagedProcess supervisor() {
@@ -447,19 +365,6 @@ public final class LocalCluster {
                 }
             }
         }
-    }
-
-    /** Deletes the cluster's files, and its directory if nothing else is in it. No process may be running. */
-    public void delete() throws IOException {
-        for (String name : ENTRIES) {
-            VolumeClaims.deleteTree(directory.resolve(name));
-        }
-        try (var left = Files.list(directory)) {
-            if (left.findAny().isPresent()) {
-                return;
-            }
-        }
-        Files.delete(directory);
     }
 
     /** Describes a process that ended, with the end of its output or log on lines of their own. */

@@ -252,18 +252,16 @@ public final class LocalClusterClient {
     /** Returns why the StorageCluster is not ready; "" if it is. */
     private String problem() throws IOException {
         JsonNode resource = get(CLUSTER);
-        for (JsonNode condition : resource.at("/status/conditions")) {
-            if (condition.path("type").asText().equals("Ready")) {
-                boolean current = resource.at("/status/observedGeneration").asLong()
-                        == resource.at("/metadata/generation").asLong();
-                if (condition.path("status").asText().equals("True") && current) {
-                    return "";
-                }
-                String message = condition.path("message").asText();
-                return message.isEmpty() ? "the StorageCluster is not ready" : message;
-            }
+        if (condition(resource, "Ready").isMissingNode()) {
+            return "the operator has not processed the StorageCluster yet";
         }
-        return "the operator has not processed the StorageCluster yet";
+        boolean current = resource.at("/status/observedGeneration").asLong()
+                == resource.at("/metadata/generation").asLong();
+        if (isTrue(resource, "Ready") && current) {
+            return "";
+        }
+        String message = message(resource, "Ready");
+        return message.isEmpty() ? "the StorageCluster is not ready" : message;
     }
 
     /** Whether Kubernetes, the API server and all storage nodes answer, and the StorageCluster is ready. */

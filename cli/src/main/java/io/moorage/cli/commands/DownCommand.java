@@ -2,6 +2,7 @@ package io.moorage.cli.commands;
 
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
+import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.LocalCluster;
 import java.io.Closeable;
 import java.io.IOException;
@@ -32,12 +33,12 @@ public final class DownCommand extends CliCommand {
         String checked = NodeCommands.signal(signal, List.of("TERM", "KILL"));
         LocalCluster cluster = session.cluster();
         boolean wasRunning;
-        try (Closeable lock = LocalCluster.lock(cluster.directory())) {
+        try (Closeable lock = ClusterDirectory.lock(cluster.directory())) {
             wasRunning = cluster.isAnythingRunning();
             cluster.stop(checked, session::warn);
             if (deleteData) {
-                cluster.delete();
-                Path key = cluster.directory().resolve(LocalCluster.BACKUP_KEY);
+                ClusterDirectory.delete(cluster.directory());
+                Path key = cluster.directory().resolve(ClusterDirectory.BACKUP_KEY);
                 if (Files.exists(key)) {
                     session.info(key + " is kept: without it, the backups cannot be decrypted");
                 }

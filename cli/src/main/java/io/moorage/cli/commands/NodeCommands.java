@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.process.ManagedProcess;
@@ -69,7 +70,7 @@ public final class NodeCommands extends CliCommand.Group {
             LocalCluster cluster = session.cluster();
             ManagedProcess process = cluster.process(name);
             boolean wasRunning;
-            try (Closeable lock = LocalCluster.lock(cluster.directory())) {
+            try (Closeable lock = ClusterDirectory.lock(cluster.directory())) {
                 wasRunning = process.isRunning();
                 if (!process.name().equals(LocalCluster.SUPERVISOR)) {
                     cluster.preventStart(process);
@@ -104,7 +105,7 @@ public final class NodeCommands extends CliCommand.Group {
             ManagedProcess process = cluster.process(name);
             boolean isPod = !process.name().equals(LocalCluster.SUPERVISOR);
             boolean wasRunning = process.isRunning();
-            try (Closeable lock = LocalCluster.lock(cluster.directory())) {
+            try (Closeable lock = ClusterDirectory.lock(cluster.directory())) {
                 if (isPod) {
                     cluster.requestStart(process);
                 }

@@ -9,7 +9,7 @@ import io.moorage.backup.repository.TargetLocation.Credential;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
-import io.moorage.cli.cluster.LocalCluster;
+import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 
 /** Options that name a repository with backups. Its credentials come from the environment, as for the tools of AWS and Azure. */
 final class RepositoryOptions {
-    private static final String KEY_FILE = LocalCluster.BACKUP_KEY;
+    private static final String KEY_FILE = ClusterDirectory.BACKUP_KEY;
     private static final int KEY_BYTES = 32;
 
     @Option(

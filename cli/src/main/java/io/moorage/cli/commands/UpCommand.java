@@ -5,6 +5,7 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
 import io.moorage.cli.cluster.ClusterConfig;
+import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.ClusterFile;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
@@ -97,9 +98,9 @@ public final class UpCommand extends CliCommand {
             session.useDataDirectory(config.directories().data());
         }
         Path directory = session.dataDirectory();
-        LocalCluster.checkUsable(directory);
+        ClusterDirectory.checkUsable(directory);
         LocalCluster cluster;
-        try (Closeable lock = LocalCluster.lock(directory)) {
+        try (Closeable lock = ClusterDirectory.lock(directory)) {
             cluster = createOrStart(directory);
         }
         printSummary(cluster);
@@ -243,7 +244,7 @@ public final class UpCommand extends CliCommand {
                     cluster.apiUrl(),
                     cluster.directory().toString(),
                     cluster.kubeconfig().toString(),
-                    LocalCluster.credentials(cluster.directory()).toString(),
+                    ClusterDirectory.credentials(cluster.directory()).toString(),
                     cluster.nodes().stream().map(ManagedProcess::name).toList()));
             session.console().out().flush();
             return;

@@ -6,6 +6,7 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.rest.ApiClient;
 import io.moorage.cli.rest.ApiRequest;
 import io.moorage.cli.rest.SinkSubscriber;
+import io.moorage.protocol.Hashes;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -210,7 +211,7 @@ public final class Download {
     /** Counts and digests the content over all attempts. */
     private final class Receiver {
         private final SinkSubscriber.Sink sink;
-        private final MessageDigest digest = LocalFile.newSha256();
+        private final MessageDigest digest = Hashes.newSha256();
         private long received;
         private long toSkip;
 

@@ -7,6 +7,7 @@ import io.moorage.cli.rest.ApiClient;
 import io.moorage.cli.rest.ApiRequest;
 import io.moorage.cli.rest.RequestBody;
 import io.moorage.cli.rest.TransferActivity;
+import io.moorage.protocol.Hashes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,7 +45,7 @@ public final class StreamUpload {
         long sent = kept.length;
         if (kept.length < KEPT_BYTES) {
             if (verify) {
-                byte[] digest = LocalFile.newSha256().digest(kept);
+                byte[] digest = Hashes.newSha256().digest(kept);
                 request = request.header("Repr-Digest", LocalFile.reprDigest(digest));
             }
             entry = api.send(request.body(RequestBody.of(kept)));

@@ -45,10 +45,10 @@ class LocalClusterTest {
 
     @Test
     void lockAllowsOneCommandAtATime() throws Exception {
-        try (Closeable held = LocalCluster.lock(directory)) {
-            assertThatThrownBy(() -> LocalCluster.lock(directory)).hasMessageContaining("another command");
+        try (Closeable held = ClusterDirectory.lock(directory)) {
+            assertThatThrownBy(() -> ClusterDirectory.lock(directory)).hasMessageContaining("another command");
         }
-        LocalCluster.lock(directory).close();
+        ClusterDirectory.lock(directory).close();
     }
 
     @Test
@@ -68,7 +68,7 @@ class LocalClusterTest {
                 """;
         Files.writeString(directory.resolve(ClusterFile.NAME), former);
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
-        LocalCluster.lock(directory).close();
+        ClusterDirectory.lock(directory).close();
         assertThat(Files.getPosixFilePermissions(directory)).isEqualTo(PosixFilePermissions.fromString("rwx------"));
         LocalCluster cluster = LocalCluster.find(directory).orElseThrow();
         assertThat(cluster.apiUrl()).isEqualTo("http://127.0.0.1:8000");
@@ -89,7 +89,7 @@ class LocalClusterTest {
         cluster.writeCredentials(new AccessKey("KEY", "SECRET"), "ca");
         assertThat(cluster.api().authorization()).startsWith("Basic ");
         assertThat(cluster.curlConfig()).hasContent("user = \"KEY:SECRET\"");
-        for (Path file : List.of(cluster.curlConfig(), LocalCluster.credentials(directory))) {
+        for (Path file : List.of(cluster.curlConfig(), ClusterDirectory.credentials(directory))) {
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                     .isEqualTo("rw-------");
         }
@@ -97,7 +97,7 @@ class LocalClusterTest {
         cluster.writeCredentials(new AccessKey("KEY", "SECRET"), "ca");
         assertThat(cluster.curlConfig()).content().contains("cacert = \"" + directory.resolve("ca.crt") + "\"");
 
-        cluster.delete();
+        ClusterDirectory.delete(cluster.directory());
         assertThat(directory).doesNotExist();
     }
 

@@ -156,10 +156,6 @@ public interface ControlPlane extends AutoCloseable {
      */
     VolumeChange updateVolume(String name, VolumeUpdate update, Duration wait);
 
-    default ManagedVolume updateVolume(String name, VolumeUpdate update) {
-        return updateVolume(name, update, DEFAULT_WAIT).volume();
-    }
-
     /** Deleted volumes whose data the storage nodes still have. */
     List<ManagedVolume> deletedVolumes();
 

@@ -40,7 +40,7 @@ public final class RebalancePlanner {
     /** Difference of free space, in percent of the disks, from which on large replicas are moved first. */
     private static final int MIN_SPACE_DIFFERENCE = 10;
     /** A leadership transfer blocks writes until the next leader has the rest of the log: at most this many entries. */
-    private static final long MAX_TRANSFER_LAG = 1000;
+    private static final long MAX_TRANSFER_LAG = ReplicaHealth.UP_TO_DATE.maxLag();
 
     private final MembershipPolicy policy;
     private final ClusterSnapshot cluster;

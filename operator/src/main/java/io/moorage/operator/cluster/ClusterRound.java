@@ -12,6 +12,7 @@ import io.moorage.crds.StorageClusterSpec.MaintenanceMode;
 import io.moorage.crds.StorageClusterStatus.TlsStatus;
 import io.moorage.crds.Volume;
 import io.moorage.operator.cluster.groups.GroupPlan;
+import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.GroupIds;
@@ -181,5 +182,11 @@ final class ClusterRound {
                 GoDuration.parse(cluster.getSpec().selfHealing().replaceAfter()),
                 cordoned,
                 draining);
+    }
+
+    /** Adds a problem to the status and records a warning event. */
+    void report(EventRecorder events, String reason, String message) {
+        problems.add(new Explanation(reason, message));
+        events.warning(cluster, reason, message);
     }
 }

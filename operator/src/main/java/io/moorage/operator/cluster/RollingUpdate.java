@@ -34,14 +34,19 @@ import java.util.Set;
  * @param restart the pods to delete now
  * @param status of the update; empty if none is under way
  * @param stuck why the update has not progressed within spec.updateStrategy.nodeTimeout; empty while it progresses
+ * @param isHeld whether the next pod could restart, but the {@link UpdateTurn} does not allow it yet
  */
-record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<String> stuck) {
+record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<String> stuck, boolean isHeld) {
     private static final RollingUpdate NONE = new RollingUpdate(List.of(), Optional.empty(), Optional.empty());
     private static final String REVISION = "controller-revision-hash";
     /** Upper bound for the age of the informer cache, which may still show a pod that was deleted. */
     private static final Duration MAX_CACHE_AGE = Duration.ofSeconds(30);
     /** Longer than any election: a group without a leader for this time does not recover by itself. */
     private static final Duration MAX_ELECTION = Duration.ofMinutes(1);
+
+    private RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<String> stuck) {
+        this(restart, status, stuck, false);
+    }
 
     /**
      * The health of the storage nodes. Immutable.
@@ -66,9 +71,7 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
             Instant now) {
         Optional<String> problem = health.problem();
         String revision = nodes.getStatus() == null ? null : nodes.getStatus().getUpdateRevision();
-        boolean observed = nodes.getStatus() != null
-                && nodes.getMetadata().getGeneration().equals(nodes.getStatus().getObservedGeneration());
-        if (revision == null || !observed) {
+        if (revision == null || !UpdateTurn.isObserved(nodes)) {
             return NONE;
         }
         List<Pod> withoutCertificate =
@@ -123,7 +126,7 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
                     .orElseGet(() -> waitFor(cluster, updated, problem.get(), now));
         }
         return waitsFor.map(why -> new RollingUpdate(
-                        List.of(), Optional.of(new UpdateStatus(updated, null, null, why)), Optional.empty()))
+                        List.of(), Optional.of(new UpdateStatus(updated, null, null, why)), Optional.empty(), true))
                 .orElseGet(() -> restart(outdated.get(0), updated, now));
     }
 

@@ -1,13 +1,9 @@
 package io.moorage.operator.cluster;
 
-import io.fabric8.kubernetes.api.model.ConfigMap;
-import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
-import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.dsl.PodResource;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
@@ -27,7 +23,6 @@ import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatusBuilder;
-import io.moorage.crds.StorageUser;
 import io.moorage.crds.TierTypes;
 import io.moorage.crds.Volume;
 import io.moorage.operator.cluster.certificates.ClusterCertificates;
@@ -35,14 +30,7 @@ import io.moorage.operator.cluster.certificates.ClusterCertificates.CertificateR
 import io.moorage.operator.cluster.groups.ExtentTasks;
 import io.moorage.operator.cluster.groups.GroupManager;
 import io.moorage.operator.cluster.groups.GroupTasks;
-import io.moorage.operator.cluster.resources.Applier;
-import io.moorage.operator.cluster.resources.Applier.ApplyAction;
-import io.moorage.operator.cluster.resources.Applier.ApplyResult;
-import io.moorage.operator.cluster.resources.ClusterResources.HashedObject;
-import io.moorage.operator.cluster.resources.ClusterResources.HashedResources;
 import io.moorage.operator.cluster.resources.ClusterResources.Platform;
-import io.moorage.operator.cluster.resources.ClusterResources.ResourceCache;
-import io.moorage.operator.cluster.resources.ClusterResources.ResourceInputs;
 import io.moorage.operator.cluster.resources.HeldPods;
 import io.moorage.operator.cluster.resources.UnappliableException;
 import io.moorage.operator.common.ClusterClients;
@@ -62,10 +50,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,7 +71,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link NodeCount} decides how many storage nodes there are. Nodes are drained before they are removed.
  *   <li>{@link MachineDrains} decides which storage nodes may be evicted, and which must be emptied first.
  *   <li>{@link UpdateTurn} decides whether pods may be updated now, or wait for a window or for another cluster.
- *   <li>{@link Applier} creates and updates the Kubernetes objects. {@link HeldPods} leaves waiting pods as they are.
+ *   <li>{@link ClusterWorkloads} creates and updates the Kubernetes objects. {@link HeldPods} leaves waiting pods as they are.
  *   <li>{@link ScrubSchedule} starts scrubs that are due.
  *   <li>{@link GroupManager} creates, heals and balances Raft groups, in threads of its own.
  *   <li>{@link KeyTasks} unlocks and locks encrypted groups, and changes their keys.
@@ -123,7 +109,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         }
     }
 
-    private final OperatorEnvironment environment;
+    private final ClusterWorkloads workloads;
     private final ClusterCertificates certificates;
     private final Consumer<StorageCluster> onDeleted;
     private final EventRecorder events;
@@ -137,8 +123,6 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     private final ClusterObserver observer;
     private final ClusterMetrics metrics;
     private final ClusterInformers informers = new ClusterInformers();
-    private final Applier applier = new Applier(Set.copyOf(ClusterInformers.LABELLED_TYPES));
-    private final ResourceCache resources = new ResourceCache();
     private final InstantSource clock;
     private final SimpleInboundEventSource<StorageCluster> endedGroupTasks =
             new SimpleInboundEventSource<>("group-work");
@@ -155,7 +139,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
             GroupTasks groupTasks,
             DeletedVolumes deletedVolumes,
             InstantSource clock) {
-        this.environment = environment;
+        this.workloads = new ClusterWorkloads(environment, informers, events);
         this.certificates = certificates;
         this.onDeleted = onDeleted;
         this.events = events;
@@ -207,11 +191,11 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         ClusterRound round = new ClusterRound(cluster, tls.status(), snapshot, podsByIsNode, nodeCount, informers, now);
         round.draining.addAll(MachineDrains.nodesToEmpty(cluster, round.nodePods, context.getClient()));
         round.busy = tls.busy();
-        tls.problem().ifPresent(problem -> report(round, problem.reason(), problem.message()));
+        tls.problem().ifPresent(problem -> round.report(events, problem.reason(), problem.message()));
         scrubs.reportDamage(cluster, snapshot.nodes());
         if (!paused) {
             act(round, context);
-            if (isUpdated(round)) {
+            if (workloads.isUpdated(round)) {
                 round.turn = round.turn.finished();
             }
         }
@@ -250,12 +234,12 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     }
 
     private void act(ClusterRound round, Context<StorageCluster> context) {
-        applyResources(round, context);
+        workloads.applyResources(round, context);
         ScrubSchedule.findMistake(round.cluster, round.now)
-                .ifPresent(mistake -> report(round, "InvalidSchedule", mistake));
+                .ifPresent(mistake -> round.report(events, "InvalidSchedule", mistake));
         UpdateTurn.findMistake(round.cluster, round.now)
-                .ifPresent(mistake -> report(round, "InvalidSchedule", mistake));
-        round.nodeCount.refused().ifPresent(why -> report(round, "ScaleDownRefused", why));
+                .ifPresent(mistake -> round.report(events, "InvalidSchedule", mistake));
+        round.nodeCount.refused().ifPresent(why -> round.report(events, "ScaleDownRefused", why));
         List<NodeReport> nodes = round.snapshot.nodes();
         if (nodes.isEmpty() || round.tls == null) {
             round.busy = true;
@@ -263,7 +247,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         }
         if (round.hasNodesWithoutCertificate()) {
             // They are healthy, but they cannot be called: nothing may be healed.
-            rollOut(round, context.getClient());
+            workloads.rollOut(round, context.getClient());
             round.update
                     .flatMap(RollingUpdate::status)
                     .ifPresent(update ->
@@ -282,8 +266,8 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 () -> endedGroupTasks.propagateEvent(id));
         round.busy |= changes.busy();
 
-        changes.blocked().forEach(blocked -> report(round, "GroupsBlocked", blocked));
-        rollOut(round, context.getClient());
+        changes.blocked().forEach(blocked -> round.report(events, "GroupsBlocked", blocked));
+        workloads.rollOut(round, context.getClient());
         manageKeys(round, client);
         extentTasks.run(
                 round.cluster, client, round.snapshot, !changes.busy(), () -> endedGroupTasks.propagateEvent(id));
@@ -355,129 +339,6 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         }
     }
 
-    /** Adds a problem to the status and records a warning event. */
-    private void report(ClusterRound round, String reason, String message) {
-        round.problems.add(new Explanation(reason, message));
-        events.warning(round.cluster, reason, message);
-    }
-
-    private void applyResources(ClusterRound round, Context<StorageCluster> context) {
-        ResourceInputs inputs = new ResourceInputs(
-                environment.image(),
-                round.nodeCount.replicas(),
-                MachineDrains.evictions(round.cluster, round.snapshot, round.draining, round.canLoseNode()),
-                environment.platform(),
-                // Not the names in their specs: those may be of Secrets that do not belong to a user.
-                Stream.concat(
-                                informers.get(round.cluster, StorageUser.class).stream()
-                                        .flatMap(user -> Names.writtenSecret(user).stream()),
-                                ColdTierTasks.secrets(round.cluster))
-                        .toList());
-        HashedResources desired;
-        try {
-            desired = resources.get(round.cluster, inputs);
-        } catch (UnappliableException e) {
-            report(round, e.reason(), e.getMessage());
-            return;
-        }
-        List<HasMetadata> pods = Stream.of(StatefulSet.class, Deployment.class, ConfigMap.class)
-                .flatMap(type -> informers.get(round.cluster, type).stream())
-                .map(HasMetadata.class::cast)
-                .toList();
-        boolean changesPods = HeldPods.areNeeded(desired.desired(), pods);
-        round.turn = UpdateTurn.decide(
-                round.cluster, () -> context.getPrimaryCache().list(), environment.release(), changesPods, round.now);
-        round.updateWaits = changesPods && round.turn.waitsFor().isPresent();
-        for (HashedObject object : desired.desired()) {
-            try {
-                ApplyResult result = applier.apply(
-                        round.updateWaits ? HeldPods.keep(object, desired.desired(), pods) : object, context);
-                // The budget follows the health of the groups, which is no change of the cluster.
-                boolean isBudget = object.object() instanceof PodDisruptionBudget;
-                if (result.action() == ApplyAction.CREATED || result.action() == ApplyAction.CHANGED && !isBudget) {
-                    round.busy = true;
-                    round.objectsChanged = true;
-                    events.normal(
-                            round.cluster,
-                            result.action() == ApplyAction.CREATED ? "Created" : "Changed",
-                            object.object().getKind() + " "
-                                    + object.object().getMetadata().getName());
-                } else if (result.action() == ApplyAction.WAITING) {
-                    round.busy = true;
-                    round.pendingObjects.add(result.message());
-                }
-            } catch (UnappliableException e) {
-                report(round, e.reason(), e.getMessage());
-            }
-        }
-        desired.obsolete().forEach(obsolete -> applier.remove(obsolete, context));
-    }
-
-    /**
-     * Whether all pods have the template that is in Kubernetes, and all groups are at full strength. A template that
-     * Kubernetes rejects counts as updated: it harms nobody, so other clusters need not wait until it is corrected.
-     */
-    private boolean isUpdated(ClusterRound round) {
-        return !round.objectsChanged
-                && round.pendingObjects.isEmpty()
-                && round.groupProblems.isEmpty()
-                && round.update.filter(update -> update.status().isEmpty()).isPresent()
-                && informers.get(round.cluster, StatefulSet.class).stream().anyMatch(UpdateTurn::isObserved)
-                && informers.get(round.cluster, Deployment.class).stream().anyMatch(UpdateTurn::isRolledOut);
-    }
-
-    private void rollOut(ClusterRound round, KubernetesClient kubernetes) {
-        Optional<StatefulSet> nodes =
-                informers.get(round.cluster, StatefulSet.class).stream().findFirst();
-        if (nodes.isEmpty() || round.tls == null) {
-            return;
-        }
-        Set<String> answering = round.snapshot.answering().values().stream()
-                .map(node -> node.info().orElseThrow().getName())
-                .collect(Collectors.toSet());
-        RollingUpdate update = RollingUpdate.decide(
-                round.cluster,
-                nodes.get(),
-                round.nodePods,
-                new RollingUpdate.NodesHealth(
-                        answering,
-                        round.snapshot.nodesWithoutLeader(),
-                        round.groupProblems.stream().findFirst()),
-                round.turn.waitsFor(),
-                round.now);
-        round.update = Optional.of(update);
-        round.updateWaits |= round.turn
-                .waitsFor()
-                .filter(why -> update.status()
-                        .filter(status -> status.message().equals(why))
-                        .isPresent())
-                .isPresent();
-        round.busy |= update.status().isPresent() && !round.updateWaits;
-        for (Pod pod : update.restart()) {
-            PodResource current = kubernetes
-                    .pods()
-                    .inNamespace(pod.getMetadata().getNamespace())
-                    .withName(pod.getMetadata().getName());
-            // The cache may still show a deleted pod, whose successor has the same name.
-            boolean exists = Optional.ofNullable(current.get())
-                    .map(Pod::getMetadata)
-                    .filter(found ->
-                            found.getUid().equals(pod.getMetadata().getUid()) && found.getDeletionTimestamp() == null)
-                    .isPresent();
-            if (exists) {
-                String message = update.status().orElseThrow().message();
-                LOG.info(
-                        "StorageCluster {}: deleting pod {}: {}",
-                        round.cluster.getMetadata().getName(),
-                        pod.getMetadata().getName(),
-                        message);
-                events.normal(round.cluster, "NodeRestarts", message);
-                current.delete();
-            }
-        }
-        update.stuck().ifPresent(why -> events.warning(round.cluster, "UpdateStuck", why));
-    }
-
     private StorageClusterStatus autoscale(
             ClusterRound round, StorageClusterStatus status, KubernetesClient kubernetes) {
         // Larger disks come first, because no data has to move; but they may take too long.
@@ -514,7 +375,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         extentTasks.forget(cluster);
         deletedVolumes.forget(cluster);
         coldTier.forget(cluster);
-        resources.forget(cluster);
+        workloads.forget(cluster);
         metrics.forget(cluster);
         onDeleted.accept(cluster);
         certificates.forget(cluster);

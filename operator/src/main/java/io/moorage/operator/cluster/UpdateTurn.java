@@ -39,7 +39,7 @@ import java.util.stream.Stream;
 record UpdateTurn(Optional<String> waitsFor, String release, String updatingTo) {
     /** Clusters that lack replicas come last: their update has to wait until they are whole, and would hold up others. */
     private static final Comparator<StorageCluster> ORDER = Comparator.comparing(
-                    (StorageCluster cluster) -> !isWhole(cluster))
+                    (StorageCluster cluster) -> !isUndegraded(cluster))
             .thenComparing(cluster -> cluster.getMetadata().getNamespace())
             .thenComparing(cluster -> cluster.getMetadata().getName());
 
@@ -68,7 +68,7 @@ record UpdateTurn(Optional<String> waitsFor, String release, String updatingTo) 
         Optional<String> closed = isFree || isManual(cluster) ? Optional.empty() : closedUntil(cluster, now);
         if (hasTurn) {
             // If the window closes while all is well, the others need not wait for the next one.
-            boolean givesUp = closed.isPresent() && isWhole(cluster);
+            boolean givesUp = closed.isPresent() && isUndegraded(cluster);
             return new UpdateTurn(closed, release, givesUp ? null : updatingTo);
         }
         if (!changesPods || isManual(cluster)) {
@@ -122,7 +122,7 @@ record UpdateTurn(Optional<String> waitsFor, String release, String updatingTo) 
         }
         boolean isFree = isFree(cluster, current);
         return current.equals(updatingTo(other))
-                ? !isFree || !isWhole(other)
+                ? !isFree || !isUndegraded(other)
                 : !isFree
                         && !isFree(other, current)
                         && closedUntil(other, now).isEmpty()
@@ -136,7 +136,7 @@ record UpdateTurn(Optional<String> waitsFor, String release, String updatingTo) 
     /** Whether a cluster is updated without a turn. */
     private static boolean isFree(StorageCluster cluster, String current) {
         boolean isDamagedByUpdate =
-                updatingTo(cluster) != null && !current.equals(updatingTo(cluster)) && !isWhole(cluster);
+                updatingTo(cluster) != null && !current.equals(updatingTo(cluster)) && !isUndegraded(cluster);
         return !isReady(cluster) || isDamagedByUpdate;
     }
 
@@ -182,7 +182,7 @@ record UpdateTurn(Optional<String> waitsFor, String release, String updatingTo) 
                 .map(mistake -> "spec.updateStrategy.windows: " + mistake + "; this window never opens");
     }
 
-    private static boolean isWhole(StorageCluster cluster) {
+    private static boolean isUndegraded(StorageCluster cluster) {
         return StatusConditions.find(cluster.getStatus().conditions(), Moorage.DEGRADED)
                 .filter(degraded -> degraded.getStatus().equals("False"))
                 .isPresent();

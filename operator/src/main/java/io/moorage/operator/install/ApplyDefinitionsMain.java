@@ -1,10 +1,19 @@
 package io.moorage.operator.install;
 
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition;
+import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.KubernetesClientTimeoutException;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.moorage.crds.Moorage;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,6 +27,9 @@ public final class ApplyDefinitionsMain {
     private static final Logger LOG = LoggerFactory.getLogger(ApplyDefinitionsMain.class);
     private static final Duration WAIT = Duration.ofSeconds(60);
 
+    /** Field manager. The same for all versions, so that fields that a new version no longer sets are removed. */
+    static final String FIELD_MANAGER = "moorage-definitions";
+
     private ApplyDefinitionsMain() {}
 
     public static void main(String[] args) {
@@ -29,10 +41,10 @@ public final class ApplyDefinitionsMain {
     }
 
     static int run(KubernetesClient client, Duration wait) {
-        for (CustomResourceDefinition definition : Definitions.all()) {
+        for (CustomResourceDefinition definition : definitions()) {
             String name = definition.getMetadata().getName();
             try {
-                Definitions.apply(client, definition, wait);
+                apply(client, definition, wait);
                 LOG.info("{} is up to date", name);
             } catch (KubernetesClientException e) {
                 LOG.error("Cannot apply {}: {}", name, e.getMessage());
@@ -40,5 +52,47 @@ public final class ApplyDefinitionsMain {
             }
         }
         return 0;
+    }
+
+    /** Returns the definitions of this version, in the order in which they are applied. */
+    static List<CustomResourceDefinition> definitions() {
+        return Moorage.resources().stream().map(ApplyDefinitionsMain::read).toList();
+    }
+
+    /**
+     * Applies a definition, taking over all conflicting fields, and waits until the API server serves it.
+     *
+     * @throws KubernetesClientTimeoutException the API server does not serve it in time
+     */
+    private static void apply(KubernetesClient client, CustomResourceDefinition definition, Duration wait) {
+        var resource = client.apiextensions().v1().customResourceDefinitions().resource(definition);
+        resource.fieldManager(FIELD_MANAGER).forceConflicts().serverSideApply();
+        client.apiextensions()
+                .v1()
+                .customResourceDefinitions()
+                .withName(definition.getMetadata().getName())
+                .waitUntilCondition(ApplyDefinitionsMain::isServed, wait.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Whether the API server has accepted the names and answers requests for the resource. */
+    private static boolean isServed(CustomResourceDefinition definition) {
+        return definition != null
+                && definition.getStatus() != null
+                && definition.getStatus().getConditions() != null
+                && definition.getStatus().getConditions().stream()
+                        .anyMatch(condition ->
+                                "Established".equals(condition.getType()) && "True".equals(condition.getStatus()));
+    }
+
+    private static CustomResourceDefinition read(Class<? extends CustomResource<?, ?>> type) {
+        String file = Moorage.DEFINITIONS + CustomResource.getCRDName(type) + ".yaml";
+        try (InputStream in = Moorage.class.getResourceAsStream(file)) {
+            if (in == null) {
+                throw new IllegalStateException(file + " is not in the jar of the custom resources");
+            }
+            return Serialization.unmarshal(in, CustomResourceDefinition.class);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

@@ -6,9 +6,8 @@ import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.moorage.crds.StorageUser;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.Names;
+import io.moorage.protocol.Hashes;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -77,13 +76,7 @@ record KeySecret(
 
         /** Hash that shows whether somebody changed the keys, without revealing them. */
         String fingerprint() {
-            try {
-                byte[] digest = MessageDigest.getInstance("SHA-256")
-                        .digest((id + ":" + secret).getBytes(StandardCharsets.UTF_8));
-                return HexFormat.of().formatHex(digest);
-            } catch (NoSuchAlgorithmException e) {
-                throw new AssertionError("every Java platform has SHA-256", e);
-            }
+            return HexFormat.of().formatHex(Hashes.sha256(id + ":" + secret));
         }
 
         /** The id without the secret, for messages. */

@@ -27,18 +27,18 @@ class ApplyDefinitionsMainTest {
 
     @Test
     void appliesAllDefinitionsAndTakesOverFields() throws InterruptedException {
-        Definitions.all().forEach(definition -> answers(definition, "True"));
+        ApplyDefinitionsMain.definitions().forEach(definition -> answers(definition, "True"));
         assertThat(ApplyDefinitionsMain.run(client, Duration.ofSeconds(20))).isZero();
         assertThat(patches())
                 .hasSize(Moorage.resources().size())
-                .allMatch(path -> path.contains("fieldManager=" + Definitions.FIELD_MANAGER))
+                .allMatch(path -> path.contains("fieldManager=" + ApplyDefinitionsMain.FIELD_MANAGER))
                 .allMatch(path -> path.contains("force=true"))
                 .anyMatch(path -> path.startsWith(PATH + "/storageclusters.moorage.io?"));
     }
 
     @Test
     void failsWhenDefinitionIsNotEstablishedInTime() {
-        Definitions.all().forEach(definition -> answers(definition, "False"));
+        ApplyDefinitionsMain.definitions().forEach(definition -> answers(definition, "False"));
         assertThat(ApplyDefinitionsMain.run(client, Duration.ofMillis(200))).isOne();
     }
 
@@ -46,7 +46,7 @@ class ApplyDefinitionsMainTest {
     void failsWithoutPermission() {
         server.expect()
                 .patch()
-                .withPath(patchPath(Definitions.all().get(0)))
+                .withPath(patchPath(ApplyDefinitionsMain.definitions().get(0)))
                 .andReturn(
                         403,
                         new StatusBuilder()
@@ -95,7 +95,7 @@ class ApplyDefinitionsMainTest {
     }
 
     private static String patchPath(CustomResourceDefinition definition) {
-        return PATH + "/" + definition.getMetadata().getName() + "?fieldManager=" + Definitions.FIELD_MANAGER
+        return PATH + "/" + definition.getMetadata().getName() + "?fieldManager=" + ApplyDefinitionsMain.FIELD_MANAGER
                 + "&force=true";
     }
 

@@ -4,6 +4,7 @@ import io.moorage.api.s3.auth.SignatureV4.Scope;
 import io.moorage.api.s3.body.Payload.ChunkVerifier;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
+import io.moorage.protocol.Hashes;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 
@@ -15,7 +16,7 @@ import java.util.HexFormat;
 final class ChunkSignatures implements ChunkVerifier {
     private final byte[] signingKey;
     private final String timestampAndScope;
-    private final MessageDigest chunk = SignatureV4.newSha256();
+    private final MessageDigest chunk = Hashes.newSha256();
     private String previous;
 
     /** @param requestSignature signature of the request's headers */
@@ -41,7 +42,7 @@ final class ChunkSignatures implements ChunkVerifier {
 
     @Override
     public void endOfTrailers(String trailers, String signature) {
-        String hash = HexFormat.of().formatHex(SignatureV4.sha256(trailers));
+        String hash = HexFormat.of().formatHex(Hashes.sha256(trailers));
         verify("AWS4-HMAC-SHA256-TRAILER\n" + timestampAndScope + previous + "\n" + hash, signature);
     }
 

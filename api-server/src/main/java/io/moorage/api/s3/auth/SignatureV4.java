@@ -1,10 +1,9 @@
 package io.moorage.api.s3.auth;
 
 import io.moorage.api.s3.http.Headers;
+import io.moorage.protocol.Hashes;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -14,8 +13,6 @@ import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /** The calculations of AWS Signature Version 4 (Amazon S3 API reference, "Authenticating requests"). Pure functions. */
 final class SignatureV4 {
@@ -23,7 +20,6 @@ final class SignatureV4 {
     static final String SHA256_OF_EMPTY_BODY = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
     private static final String SCOPE_END = "aws4_request";
-    private static final String HMAC = "HmacSHA256";
     private static final DateTimeFormatter TIMESTAMP =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -64,10 +60,10 @@ final class SignatureV4 {
     }
 
     static byte[] signingKey(String secret, Scope scope) {
-        byte[] date = hmac(("AWS4" + secret).getBytes(StandardCharsets.UTF_8), scope.date());
-        byte[] region = hmac(date, scope.region());
-        byte[] service = hmac(region, scope.service());
-        return hmac(service, SCOPE_END);
+        byte[] date = Hashes.hmacSha256(("AWS4" + secret).getBytes(StandardCharsets.UTF_8), scope.date());
+        byte[] region = Hashes.hmacSha256(date, scope.region());
+        byte[] service = Hashes.hmacSha256(region, scope.service());
+        return Hashes.hmacSha256(service, SCOPE_END);
     }
 
     /**
@@ -127,43 +123,17 @@ final class SignatureV4 {
 
     static String stringToSign(String timestamp, Scope scope, String canonicalRequest) {
         return ALGORITHM + "\n" + timestamp + "\n" + scope + "\n"
-                + HexFormat.of().formatHex(sha256(canonicalRequest));
+                + HexFormat.of().formatHex(Hashes.sha256(canonicalRequest));
     }
 
     /** The signature in lower-case hex. */
     static String sign(byte[] signingKey, String stringToSign) {
-        return HexFormat.of().formatHex(hmac(signingKey, stringToSign));
+        return HexFormat.of().formatHex(Hashes.hmacSha256(signingKey, stringToSign));
     }
 
     /** Compares signatures in constant time. */
     static boolean matches(String expected, String provided) {
         return MessageDigest.isEqual(
                 expected.getBytes(StandardCharsets.UTF_8), provided.getBytes(StandardCharsets.UTF_8));
-    }
-
-    static byte[] sha256(String text) {
-        return sha256(text.getBytes(StandardCharsets.UTF_8));
-    }
-
-    static byte[] sha256(byte[] bytes) {
-        return newSha256().digest(bytes);
-    }
-
-    static MessageDigest newSha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
-    }
-
-    private static byte[] hmac(byte[] key, String text) {
-        try {
-            Mac mac = Mac.getInstance(HMAC);
-            mac.init(new SecretKeySpec(key, HMAC));
-            return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JDK has " + HMAC, e);
-        }
     }
 }

@@ -14,6 +14,7 @@ import io.moorage.api.security.Principal;
 import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.api.security.token.SessionTokens;
 import io.moorage.api.users.Users.AccessKey;
+import io.moorage.protocol.Hashes;
 import io.moorage.protocol.PercentCoding;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
@@ -124,7 +125,11 @@ public final class SignatureV4Verifier {
             AccessKey key = key(claim.credential().accessKeyId(), head.headers().first(SECURITY_TOKEN));
             byte[] signingKey =
                     SignatureV4.signingKey(key.secret(), claim.credential().scope());
-            verifySignature(head, claim, signingKey, List.of(HexFormat.of().formatHex(SignatureV4.sha256(body))));
+            verifySignature(
+                    head,
+                    claim,
+                    signingKey,
+                    List.of(HexFormat.of().formatHex(Hashes.newSha256().digest(body))));
             return key;
         });
     }

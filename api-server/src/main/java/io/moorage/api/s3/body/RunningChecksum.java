@@ -1,11 +1,11 @@
 package io.moorage.api.s3.body;
 
+import io.moorage.protocol.Hashes;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.zip.Checksum;
 
@@ -18,12 +18,7 @@ public interface RunningChecksum {
 
     /** @param digest name of a digest of the JDK */
     static RunningChecksum of(String digest) {
-        MessageDigest running;
-        try {
-            running = MessageDigest.getInstance(digest);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has " + digest, e);
-        }
+        MessageDigest running = Hashes.newDigest(digest);
         return new RunningChecksum() {
             @Override
             public void update(byte[] bytes, int offset, int length) {

@@ -1,8 +1,6 @@
 package io.moorage.api.s3.http;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.moorage.protocol.Hashes;
 import java.util.HexFormat;
 
 /**
@@ -18,12 +16,7 @@ public record Owner(String id, String displayName) {
     }
 
     public static String idOf(String user) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(user.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(digest);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
+        return HexFormat.of().formatHex(Hashes.sha256(user));
     }
 
     /** Writes ID and DisplayName into an element of the given name. */

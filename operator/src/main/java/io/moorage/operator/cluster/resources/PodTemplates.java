@@ -15,9 +15,7 @@ import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.crds.StorageClusterSpec.PullPolicy;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.moorage.protocol.Hashes;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -199,12 +197,7 @@ final class PodTemplates {
 
     /** Short name of a text: the first 10 bytes of its SHA-256 hash, in hexadecimal digits. */
     static String hash(String text) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(digest, 0, HASH_BYTES);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
+        return HexFormat.of().formatHex(Hashes.sha256(text), 0, HASH_BYTES);
     }
 
     /**

@@ -1,0 +1,132 @@
+package io.moorage.api.kubernetes;
+
+import io.fabric8.kubernetes.api.model.Condition;
+import io.moorage.client.VolumeRef;
+import io.moorage.client.control.ManagedVolume;
+import io.moorage.crds.Moorage;
+import io.moorage.crds.StorageClusterStatus.DeletedVolume;
+import io.moorage.crds.Volume;
+import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.Codec;
+import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.VersioningState;
+import io.moorage.protocol.v1.VolumeUsage;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Builds the {@link ManagedVolume}s that the REST API shows from Volume resources and the reports of storage nodes. */
+final class ManagedVolumes {
+    private ManagedVolumes() {}
+
+    /** The volume as the REST API shows it: the spec from the resource, usage and health from its home group. */
+    static ManagedVolume of(Volume resource, LiveCluster live) {
+        Optional<VolumeRef> home = VolumeResources.home(resource);
+        int replicas = resource.getSpec().replicas();
+        if (VolumeResources.isBeingDeleted(resource)) {
+            return new ManagedVolume(
+                    merged(resource, home, live),
+                    home.map(VolumeRef::group).orElse(null),
+                    replicas,
+                    ManagedVolume.Phase.DELETING,
+                    reason(resource, "it is being deleted"),
+                    List.of());
+        }
+        if (home.isEmpty()) {
+            return new ManagedVolume(
+                    merged(resource, home, live),
+                    null,
+                    replicas,
+                    ManagedVolume.Phase.PENDING,
+                    reason(resource, "the operator has not created it yet"),
+                    List.of());
+        }
+        ManagedVolume status =
+                ManagedVolume.of(merged(resource, home, live), home.get().group(), replicas, live.snapshot());
+        Optional<Condition> refused = VolumeResources.condition(resource, Moorage.DEGRADED)
+                .filter(degraded -> Moorage.OVERCOMMITTED.equals(degraded.getReason()));
+        if (status.phase() == ManagedVolume.Phase.READY && refused.isPresent()) {
+            // It works, but lacks the requested size. The other reasons of Degraded repeat what the nodes report.
+            return new ManagedVolume(
+                    status.volume(),
+                    status.group(),
+                    replicas,
+                    ManagedVolume.Phase.DEGRADED,
+                    refused.get().getMessage(),
+                    status.members());
+        }
+        return status;
+    }
+
+    /** A volume that does not exist any more, and whose data the storage nodes have. */
+    static ManagedVolume of(DeletedVolume deleted) {
+        var volume = io.moorage.protocol.v1.Volume.newBuilder()
+                .setSpec(io.moorage.protocol.v1.VolumeSpec.newBuilder().setName(deleted.name()))
+                .setUsage(VolumeUsage.newBuilder()
+                        .setEntries(deleted.entries() == null ? 0 : deleted.entries())
+                        .setLogicalBytes(deleted.logicalBytes() == null ? 0 : deleted.logicalBytes()));
+        String fate = deleted.message() != null
+                ? "its data cannot be deleted: " + deleted.message()
+                : deleted.expirationTime() != null
+                        ? "its data will be deleted at " + deleted.expirationTime()
+                        : "its data stays, because its deletionPolicy was Retain";
+        return new ManagedVolume(
+                volume.build(),
+                GroupId.parse(deleted.group()),
+                0,
+                ManagedVolume.Phase.DELETED,
+                fate + "; a new volume of this name has it again",
+                List.of());
+    }
+
+    private static io.moorage.protocol.v1.Volume merged(Volume resource, Optional<VolumeRef> home, LiveCluster live) {
+        var spec = io.moorage.protocol.v1.VolumeSpec.newBuilder()
+                .setName(resource.getMetadata().getName())
+                .setQuotaBytes(VolumeResources.quotaBytes(resource.getSpec()))
+                .setQuotaEntries(VolumeResources.quotaEntries(resource.getSpec()))
+                .setConsistency(VolumeResources.consistency(resource.getSpec().consistency()))
+                .setChanges(VolumeResources.retention(resource.getSpec().changes()))
+                .setVersioning(
+                        switch (resource.getSpec().versioning()) {
+                            case DISABLED -> VersioningState.VERSIONING_STATE_UNVERSIONED;
+                            case ENABLED -> VersioningState.VERSIONING_STATE_ENABLED;
+                            case SUSPENDED -> VersioningState.VERSIONING_STATE_SUSPENDED;
+                        });
+        new TreeMap<>(VolumeResources.labels(resource))
+                .forEach((name, value) ->
+                        spec.addLabels(MetadataItem.newBuilder().setName(name).setValue(value)));
+        io.moorage.protocol.v1.Volume known = home.map(
+                        ref -> live.volumes(ref.group()).get(ref.id()))
+                // The cache may be older than the last step of a clone.
+                .filter(cached -> !cached.hasCloning())
+                .orElseGet(() -> fromStatus(resource));
+        spec.getFormBuilder()
+                .setCodec(Codec.valueOf(
+                        "CODEC_" + resource.getSpec().compression().name()))
+                .setDeduplicate(resource.getSpec().deduplication());
+        spec.setHistoryWindowMs(known.getSpec().getHistoryWindowMs());
+        return known.toBuilder().setSpec(spec).build();
+    }
+
+    /** Usage as the operator last wrote it to the status. */
+    private static io.moorage.protocol.v1.Volume fromStatus(Volume resource) {
+        io.moorage.protocol.v1.Volume.Builder volume =
+                io.moorage.protocol.v1.Volume.newBuilder().setCreatedAtMs(VolumeResources.createdAt(resource));
+        var status = resource.getStatus();
+        if (status != null) {
+            volume.setId(status.volumeId() == null ? 0 : status.volumeId())
+                    .setUsage(VolumeUsage.newBuilder()
+                            .setEntries(status.entries() == null ? 0 : status.entries())
+                            .setLogicalBytes(status.logicalBytes() == null ? 0 : status.logicalBytes())
+                            .setStoredBytes(status.usedBytes() == null ? 0 : status.usedBytes()));
+        }
+        return volume.build();
+    }
+
+    private static String reason(Volume resource, String otherwise) {
+        return VolumeResources.ready(resource)
+                .filter(ready -> !"True".equals(ready.getStatus()))
+                .map(ready -> ready.getReason() + ": " + ready.getMessage())
+                .orElse(otherwise);
+    }
+}

@@ -1,0 +1,115 @@
+package io.moorage.cli.cluster;
+
+import io.moorage.cli.ExitCode;
+import io.moorage.cli.Failure;
+import io.moorage.localkubernetes.Kubeconfig;
+import io.moorage.localkubernetes.LocalKubernetes;
+import io.moorage.localkubernetes.controllers.VolumeClaims;
+import io.moorage.localkubernetes.server.PrivateFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The directory that holds all files of a {@link LocalCluster}:
+ *
+ * <pre>
+ * cluster.json   settings that the cluster was created with ({@link ClusterFile})
+ * lock           held by the command that starts or stops something
+ * kubeconfig     address and credentials of the Kubernetes API
+ * credentials    access key of the user admin, in the format of the AWS tools
+ * curlrc         the same for curl
+ * ca.crt         CA of the StorageCluster
+ * backup.key     password that encrypts backups; absent before the first one
+ * kubernetes/    resources
+ * config/        configuration files and Secrets of the pods
+ * run/           pid files, marker files, and logs unless they have another directory
+ * data/          volumes of the pods: what storage nodes store
+ * </pre>
+ *
+ * <p>Only the owner can enter the directory.
+ */
+public final class ClusterDirectory {
+    private static final String LOCK = "lock";
+    private static final String CREDENTIALS = "credentials";
+    static final String CURL_CONFIG = "curlrc";
+    static final String CA = "ca.crt";
+    /** The password of backups, which `moorage backup` writes. It is not deleted with the cluster, because the backups outlive that. */
+    public static final String BACKUP_KEY = "backup.key";
+
+    private static final Set<String> ENTRIES = Set.of(
+            ClusterFile.NAME,
+            LOCK,
+            Kubeconfig.FILE,
+            CREDENTIALS,
+            CURL_CONFIG,
+            CA,
+            "config",
+            "run",
+            "data",
+            "kubernetes");
+
+    private ClusterDirectory() {}
+
+    /** Whether there is a cluster in a directory, also one that this version cannot use. */
+    public static boolean existsIn(Path directory) {
+        return Files.exists(directory.resolve(ClusterFile.NAME));
+    }
+
+    /** @throws Failure unless the directory is missing, empty except for the key of backups, or a cluster's */
+    public static void checkUsable(Path directory) throws IOException {
+        if (Files.exists(directory) && !Files.isDirectory(directory)) {
+            throw Failure.usage(directory + " is not a directory; name another one with --data");
+        }
+        if (!Files.exists(directory) || ClusterFile.read(directory).isPresent()) {
+            return;
+        }
+        try (var entries = Files.list(directory)) {
+            Optional<Path> foreign = entries.filter(entry -> !Set.of(LOCK, BACKUP_KEY)
+                            .contains(entry.getFileName().toString()))
+                    .findFirst();
+            if (foreign.isPresent()) {
+                throw Failure.of(
+                        ExitCode.CONFLICT,
+                        directory + " is not a cluster's directory, and is not empty (it contains "
+                                + foreign.get().getFileName() + "); name another one with --data");
+            }
+        }
+    }
+
+    /**
+     * Locks a directory for a command that starts or stops something in it. Creates the directory if it is missing, and
+     * closes an existing one to other users. Closing the result, or the end of this process, releases the lock.
+     *
+     * @throws Failure if another command has the lock
+     */
+    public static Closeable lock(Path directory) throws IOException {
+        PrivateFiles.createDirectory(directory);
+        return LocalKubernetes.tryLock(directory.resolve(LOCK))
+                .orElseThrow(() -> Failure.of(
+                        ExitCode.CONFLICT,
+                        "another command is starting or stopping something in " + directory
+                                + "; try again when it is done"));
+    }
+
+    /** File with the access key of the user admin. */
+    public static Path credentials(Path directory) {
+        return directory.resolve(CREDENTIALS);
+    }
+
+    /** Deletes the cluster's files, and its directory if nothing else is in it. No process may be running. */
+    public static void delete(Path directory) throws IOException {
+        for (String name : ENTRIES) {
+            VolumeClaims.deleteTree(directory.resolve(name));
+        }
+        try (var left = Files.list(directory)) {
+            if (left.findAny().isPresent()) {
+                return;
+            }
+        }
+        Files.delete(directory);
+    }
+}

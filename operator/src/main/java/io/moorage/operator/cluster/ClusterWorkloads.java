@@ -1,0 +1,169 @@
+package io.moorage.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.apps.Deployment;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.PodResource;
+import io.javaoperatorsdk.operator.api.reconciler.Context;
+import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageUser;
+import io.moorage.operator.cluster.StorageClusterReconciler.OperatorEnvironment;
+import io.moorage.operator.cluster.resources.Applier;
+import io.moorage.operator.cluster.resources.Applier.ApplyAction;
+import io.moorage.operator.cluster.resources.Applier.ApplyResult;
+import io.moorage.operator.cluster.resources.ClusterResources.HashedObject;
+import io.moorage.operator.cluster.resources.ClusterResources.HashedResources;
+import io.moorage.operator.cluster.resources.ClusterResources.ResourceCache;
+import io.moorage.operator.cluster.resources.ClusterResources.ResourceInputs;
+import io.moorage.operator.cluster.resources.HeldPods;
+import io.moorage.operator.cluster.resources.UnappliableException;
+import io.moorage.operator.common.EventRecorder;
+import io.moorage.operator.common.Names;
+import io.moorage.operator.tiering.ColdTierTasks;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Applies the Kubernetes objects of storage clusters, and restarts the storage nodes whose pods are outdated. Thread-safe. */
+final class ClusterWorkloads {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterWorkloads.class);
+
+    private final OperatorEnvironment environment;
+    private final ClusterInformers informers;
+    private final EventRecorder events;
+    private final Applier applier = new Applier(Set.copyOf(ClusterInformers.LABELLED_TYPES));
+    private final ResourceCache resources = new ResourceCache();
+
+    ClusterWorkloads(OperatorEnvironment environment, ClusterInformers informers, EventRecorder events) {
+        this.environment = environment;
+        this.informers = informers;
+        this.events = events;
+    }
+
+    /** Creates, changes and removes objects. Pod templates stay as they are while the update has to wait. */
+    void applyResources(ClusterRound round, Context<StorageCluster> context) {
+        ResourceInputs inputs = new ResourceInputs(
+                environment.image(),
+                round.nodeCount.replicas(),
+                MachineDrains.evictions(round.cluster, round.snapshot, round.draining, round.canLoseNode()),
+                environment.platform(),
+                // Not the names in their specs: those may be of Secrets that do not belong to a user.
+                Stream.concat(
+                                informers.get(round.cluster, StorageUser.class).stream()
+                                        .flatMap(user -> Names.writtenSecret(user).stream()),
+                                ColdTierTasks.secrets(round.cluster))
+                        .toList());
+        HashedResources desired;
+        try {
+            desired = resources.get(round.cluster, inputs);
+        } catch (UnappliableException e) {
+            round.report(events, e.reason(), e.getMessage());
+            return;
+        }
+        List<HasMetadata> pods = Stream.of(StatefulSet.class, Deployment.class, ConfigMap.class)
+                .flatMap(type -> informers.get(round.cluster, type).stream())
+                .map(HasMetadata.class::cast)
+                .toList();
+        boolean changesPods = HeldPods.areNeeded(desired.desired(), pods);
+        round.turn = UpdateTurn.decide(
+                round.cluster, () -> context.getPrimaryCache().list(), environment.release(), changesPods, round.now);
+        round.updateWaits = changesPods && round.turn.waitsFor().isPresent();
+        for (HashedObject object : desired.desired()) {
+            try {
+                ApplyResult result = applier.apply(
+                        round.updateWaits ? HeldPods.keep(object, desired.desired(), pods) : object, context);
+                // The budget follows the health of the groups, which is no change of the cluster.
+                boolean isBudget = object.object() instanceof PodDisruptionBudget;
+                if (result.action() == ApplyAction.CREATED || result.action() == ApplyAction.CHANGED && !isBudget) {
+                    round.busy = true;
+                    round.objectsChanged = true;
+                    events.normal(
+                            round.cluster,
+                            result.action() == ApplyAction.CREATED ? "Created" : "Changed",
+                            object.object().getKind() + " "
+                                    + object.object().getMetadata().getName());
+                } else if (result.action() == ApplyAction.WAITING) {
+                    round.busy = true;
+                    round.pendingObjects.add(result.message());
+                }
+            } catch (UnappliableException e) {
+                round.report(events, e.reason(), e.getMessage());
+            }
+        }
+        desired.obsolete().forEach(obsolete -> applier.remove(obsolete, context));
+    }
+
+    /** Deletes the pods that the {@link RollingUpdate} restarts next. */
+    void rollOut(ClusterRound round, KubernetesClient kubernetes) {
+        Optional<StatefulSet> nodes =
+                informers.get(round.cluster, StatefulSet.class).stream().findFirst();
+        if (nodes.isEmpty() || round.tls == null) {
+            return;
+        }
+        Set<String> answering = round.snapshot.answering().values().stream()
+                .map(node -> node.info().orElseThrow().getName())
+                .collect(Collectors.toSet());
+        RollingUpdate update = RollingUpdate.decide(
+                round.cluster,
+                nodes.get(),
+                round.nodePods,
+                new RollingUpdate.NodesHealth(
+                        answering,
+                        round.snapshot.nodesWithoutLeader(),
+                        round.groupProblems.stream().findFirst()),
+                round.turn.waitsFor(),
+                round.now);
+        round.update = Optional.of(update);
+        round.updateWaits |= update.isHeld();
+        round.busy |= update.status().isPresent() && !round.updateWaits;
+        for (Pod pod : update.restart()) {
+            PodResource current = kubernetes
+                    .pods()
+                    .inNamespace(pod.getMetadata().getNamespace())
+                    .withName(pod.getMetadata().getName());
+            // The cache may still show a deleted pod, whose successor has the same name.
+            boolean exists = Optional.ofNullable(current.get())
+                    .map(Pod::getMetadata)
+                    .filter(found ->
+                            found.getUid().equals(pod.getMetadata().getUid()) && found.getDeletionTimestamp() == null)
+                    .isPresent();
+            if (exists) {
+                String message = update.status().orElseThrow().message();
+                LOG.info(
+                        "StorageCluster {}: deleting pod {}: {}",
+                        round.cluster.getMetadata().getName(),
+                        pod.getMetadata().getName(),
+                        message);
+                events.normal(round.cluster, "NodeRestarts", message);
+                current.delete();
+            }
+        }
+        update.stuck().ifPresent(why -> events.warning(round.cluster, "UpdateStuck", why));
+    }
+
+    /**
+     * Whether all pods have the template that is in Kubernetes, and all groups are at full strength. A template that
+     * Kubernetes rejects counts as updated: it harms nobody, so other clusters need not wait until it is corrected.
+     */
+    boolean isUpdated(ClusterRound round) {
+        return !round.objectsChanged
+                && round.pendingObjects.isEmpty()
+                && round.groupProblems.isEmpty()
+                && round.update.filter(update -> update.status().isEmpty()).isPresent()
+                && informers.get(round.cluster, StatefulSet.class).stream().anyMatch(UpdateTurn::isObserved)
+                && informers.get(round.cluster, Deployment.class).stream().anyMatch(UpdateTurn::isRolledOut);
+    }
+
+    /** Frees the memory of a deleted cluster. */
+    void forget(StorageCluster cluster) {
+        resources.forget(cluster);
+    }
+}
