@@ -26,10 +26,13 @@ import org.commonmark.node.Node;
 import org.commonmark.node.Text;
 import org.commonmark.parser.Parser;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** The Markdown pages name files, headings, classes and tests that exist. */
+/** The Markdown pages name files, headings, classes and tests that exist, and leave out no package or configuration key. */
 class DocumentationTest {
     private static final Path ROOT = Path.of("").toAbsolutePath().getParent();
+    private static final String MAIN_SOURCES = "/src/main/java/";
     private static final Parser MARKDOWN =
             Parser.builder().extensions(List.of(TablesExtension.create())).build();
 
@@ -38,6 +41,11 @@ class DocumentationTest {
 
     /** A class name of at least two words, perhaps with a method. */
     private static final Pattern TYPE = Pattern.compile("((?:[A-Z][a-z0-9]+){2,})(?:\\.(\\w+).*)?");
+
+    private static final Pattern CODE = Pattern.compile("`([^`]+)`");
+
+    /** A key of a configuration, as a string in Java. */
+    private static final Pattern KEY = Pattern.compile("\"([a-z0-9]+\\.[a-z-]+)\"");
 
     private final Map<String, List<Path>> sources = files(".java")
             .collect(Collectors.groupingBy(file -> file.getFileName().toString().replace(".java", "")));
@@ -81,6 +89,50 @@ class DocumentationTest {
     void classesThatTheArchitectureNamesExist() {
         assertThat(unknownNames(Stream.of(ROOT.resolve("docs/architecture.md")), TYPE))
                 .isEmpty();
+    }
+
+    @Test
+    void everyPackageHasAPackageInfoAndARowInTheArchitecture() {
+        Set<Path> directories = sources.values().stream()
+                .flatMap(List::stream)
+                .map(Path::getParent)
+                .filter(directory -> directory.toString().contains(MAIN_SOURCES))
+                .collect(Collectors.toSet());
+        assertThat(directories).allMatch(directory -> Files.exists(directory.resolve("package-info.java")));
+
+        List<String> described = new ArrayList<>();
+        for (String table : read(ROOT.resolve("docs/architecture.md")).split("\n\n")) {
+            if (table.startsWith("| package of ")) {
+                List<String> names = firstColumn(table);
+                String parent = names.remove(0);
+                names.forEach(name -> described.add(name.equals(parent) ? name : parent + "." + name));
+            }
+        }
+        assertThat(described)
+                .containsExactlyInAnyOrderElementsOf(directories.stream()
+                        .map(directory ->
+                                directory.toString().split(MAIN_SOURCES)[1].replace('/', '.'))
+                        .toList());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"Storage node, NodeConfig", "API server, ApiConfig"})
+    void theReferenceHasExactlyTheConfigurationKeysThatAreRead(String heading, String type) {
+        String section = read(ROOT.resolve("docs/reference/configuration.md")).split("\n## " + heading + "\n\n")[1];
+        assertThat(firstColumn(section.split("\n\n")[0]))
+                .containsExactlyInAnyOrderElementsOf(
+                        KEY.matcher(read(sources.get(type).get(0)))
+                                .results()
+                                .map(key -> key.group(1))
+                                .collect(Collectors.toSet()));
+    }
+
+    /** Returns the code spans in the first column of a table, including its header. */
+    private static List<String> firstColumn(String table) {
+        return table.lines()
+                .flatMap(row -> CODE.matcher(row.split("\\|")[1]).results())
+                .map(code -> code.group(1))
+                .collect(Collectors.toCollection(ArrayList::new));
     }
 
     private List<String> unknownNames(Stream<Path> pages, Pattern pattern) {
