@@ -51,7 +51,7 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: "Copies a Volume or Snapshot to a place outside of the cluster, once. Only what that place does not have is copied. Deleting the Backup resource does not delete the copy."
+        description: "Copies a Volume or Snapshot to a place outside of the cluster, once. Only data that the repository lacks is copied. Deleting the Backup resource does not delete the copy."
         properties:
           spec:
             description: Desired state.
@@ -68,7 +68,7 @@ spec:
                   rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi')) >= 0
               deadline:
                 default: 24h
-                description: "Time after which a Backup that is not complete is given up. What it has copied is used by the next one. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
+                description: "Time after which an incomplete Backup fails. The next Backup reuses the data that it has copied. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -169,7 +169,7 @@ spec:
                 description: "Id of the backup in the repository, where restic calls it a snapshot. Absent until it is complete."
                 type: string
               completionTime:
-                description: When the backup was complete.
+                description: When the backup was completed.
                 format: date-time
                 type: string
               conditions:
@@ -287,7 +287,7 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: "Copies a Volume or Snapshot to a place outside of the cluster, once. Only what that place does not have is copied. Deleting the Backup resource does not delete the copy."
+        description: "Copies a Volume or Snapshot to a place outside of the cluster, once. Only data that the repository lacks is copied. Deleting the Backup resource does not delete the copy."
         properties:
           spec:
             description: Desired state.
@@ -304,7 +304,7 @@ spec:
                   rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi')) >= 0
               deadline:
                 default: 24h
-                description: "Time after which a Backup that is not complete is given up. What it has copied is used by the next one. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
+                description: "Time after which an incomplete Backup fails. The next Backup reuses the data that it has copied. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -405,7 +405,7 @@ spec:
                 description: "Id of the backup in the repository, where restic calls it a snapshot. Absent until it is complete."
                 type: string
               completionTime:
-                description: When the backup was complete.
+                description: When the backup was completed.
                 format: date-time
                 type: string
               conditions:

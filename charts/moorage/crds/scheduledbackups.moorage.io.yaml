@@ -39,7 +39,7 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: "Creates a Backup of each of some Volumes by a schedule, and deletes old ones from the repository. Of times that were missed, only the latest is made up for."
+        description: "Creates a Backup of each of some Volumes by a schedule, and deletes old ones from the repository. After missed times, only the latest one is run."
         properties:
           spec:
             description: Desired state.
@@ -56,14 +56,14 @@ spec:
                   rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi')) >= 0
               deadline:
                 default: 24h
-                description: "Time after which a Backup that is not complete is given up. What it has copied is used by the next one. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
+                description: "Time after which an incomplete Backup fails. The next Backup reuses the data that it has copied. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
                 - message: "must be a duration from 1m to 720h, such as 24h"
                   rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('720h')"
               keep:
-                description: "Which backups of this schedule are kept, of each volume; the others are deleted from the repository once a day. What another backup needs stays. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."
+                description: "Which backups of this schedule are kept for each volume. The others are deleted from the repository once a day, except for data that kept backups share. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."
                 properties:
                   daily:
                     description: Number of days for which to keep the latest one. From 0 to 1000.
@@ -244,7 +244,7 @@ spec:
                 format: date-time
                 type: string
               lastSuccessfulTime:
-                description: When the backups were due that are the latest of which all are complete.
+                description: Scheduled time of the latest run whose backups are all complete.
                 format: date-time
                 type: string
               maintenanceFailure:
@@ -291,7 +291,7 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: "Creates a Backup of each of some Volumes by a schedule, and deletes old ones from the repository. Of times that were missed, only the latest is made up for."
+        description: "Creates a Backup of each of some Volumes by a schedule, and deletes old ones from the repository. After missed times, only the latest one is run."
         properties:
           spec:
             description: Desired state.
@@ -308,14 +308,14 @@ spec:
                   rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi')) >= 0
               deadline:
                 default: 24h
-                description: "Time after which a Backup that is not complete is given up. What it has copied is used by the next one. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
+                description: "Time after which an incomplete Backup fails. The next Backup reuses the data that it has copied. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
                 - message: "must be a duration from 1m to 720h, such as 24h"
                   rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('720h')"
               keep:
-                description: "Which backups of this schedule are kept, of each volume; the others are deleted from the repository once a day. What another backup needs stays. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."
+                description: "Which backups of this schedule are kept for each volume. The others are deleted from the repository once a day, except for data that kept backups share. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."
                 properties:
                   daily:
                     description: Number of days for which to keep the latest one. From 0 to 1000.
@@ -496,7 +496,7 @@ spec:
                 format: date-time
                 type: string
               lastSuccessfulTime:
-                description: When the backups were due that are the latest of which all are complete.
+                description: Scheduled time of the latest run whose backups are all complete.
                 format: date-time
                 type: string
               maintenanceFailure:

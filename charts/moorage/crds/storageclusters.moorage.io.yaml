@@ -88,7 +88,7 @@ spec:
                       message: must not be above maxReplicas
                       rule: self.minReplicas <= self.maxReplicas
                   oidc:
-                    description: OpenID Connect issuers whose tokens are accepted. subjects of StorageUsers say who signs in with them. API servers apply a change without a restart. At most 16 items. Different issuers need different prefixes.
+                    description: OpenID Connect issuers whose tokens are accepted. spec.subjects of a StorageUser lists the identities that sign in as that user. API servers apply a change without a restart. At most 16 items. Different issuers need different prefixes.
                     items:
                       properties:
                         audience:
@@ -115,7 +115,7 @@ spec:
                           pattern: "^https://[!-~]+$"
                           type: string
                         prefix:
-                          description: "Text before the names of users and groups, such as partners:, which subjects of StorageUsers repeat. Different issuers need different prefixes, because each could issue the names of another."
+                          description: "Prefix for the names of this issuer's users and groups, such as partners:. spec.subjects of StorageUsers must include it. Different issuers need different prefixes, because each could issue the names of another."
                           maxLength: 63
                           type: string
                         usernameClaim:
@@ -2850,7 +2850,7 @@ spec:
                 x-kubernetes-list-type: map
               keepDeletedFor:
                 default: 24h
-                description: "How long the storage nodes keep the data of a Volume or Snapshot that was deleted. Until then a new Volume of the same name has the data again. Applies to Volumes with deletionPolicy Delete; with Retain the data stays. 0s deletes it at once. Defaults to 24h. Must be a duration from 0s to 8760h, such as 24h."
+                description: "How long the storage nodes keep the data of a Volume or Snapshot that was deleted. Until then a new Volume of the same name adopts the data. Applies to Volumes with deletionPolicy Delete; with Retain the data stays. 0s deletes it at once. Defaults to 24h. Must be a duration from 0s to 8760h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -5626,7 +5626,7 @@ spec:
                   rule: has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
               tls:
                 default: {}
-                description: Certificates by which the processes of the cluster identify and encrypt.
+                description: TLS certificates with which the processes of the cluster authenticate each other and encrypt their connections.
                 properties:
                   caSecretName:
                     description: "Secret in the same namespace with a CA of your own: its certificate in tls.crt and its key in tls.key, as cert-manager writes them. If omitted, the operator creates a CA. After a change, the operator moves the cluster to the new CA without an interruption."
@@ -5743,7 +5743,7 @@ spec:
                       description: "Why data cannot be read, moved or deleted. Absent if the store works."
                       type: string
                     store:
-                      description: The store as spec.coldStores last had it.
+                      description: The latest entry of spec.coldStores for this store.
                       properties:
                         credentialsSecretRef:
                           description: "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or for gs:// with workload identity."
@@ -5827,7 +5827,7 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               deletedVolumes:
-                description: "Volumes that were deleted and whose data the storage nodes still have. A new Volume of the same name has it again. At most 100, those that are deleted next first."
+                description: "Volumes that were deleted and whose data the storage nodes still have. A new Volume of the same name adopts the data. At most 100, sorted by the time at which their data is deleted."
                 items:
                   properties:
                     deletedTime:
@@ -6040,7 +6040,7 @@ spec:
                     type: string
                 type: object
               release:
-                description: "Version of the operator, and image that belongs to it, with which all pods were last updated."
+                description: Operator version and default image to which all pods were last updated.
                 type: string
               selector:
                 description: "Label selector of the storage nodes' pods, for the scale subresource."
@@ -6199,7 +6199,7 @@ spec:
                       message: must not be above maxReplicas
                       rule: self.minReplicas <= self.maxReplicas
                   oidc:
-                    description: OpenID Connect issuers whose tokens are accepted. subjects of StorageUsers say who signs in with them. API servers apply a change without a restart. At most 16 items. Different issuers need different prefixes.
+                    description: OpenID Connect issuers whose tokens are accepted. spec.subjects of a StorageUser lists the identities that sign in as that user. API servers apply a change without a restart. At most 16 items. Different issuers need different prefixes.
                     items:
                       properties:
                         audience:
@@ -6226,7 +6226,7 @@ spec:
                           pattern: "^https://[!-~]+$"
                           type: string
                         prefix:
-                          description: "Text before the names of users and groups, such as partners:, which subjects of StorageUsers repeat. Different issuers need different prefixes, because each could issue the names of another."
+                          description: "Prefix for the names of this issuer's users and groups, such as partners:. spec.subjects of StorageUsers must include it. Different issuers need different prefixes, because each could issue the names of another."
                           maxLength: 63
                           type: string
                         usernameClaim:
@@ -8961,7 +8961,7 @@ spec:
                 x-kubernetes-list-type: map
               keepDeletedFor:
                 default: 24h
-                description: "How long the storage nodes keep the data of a Volume or Snapshot that was deleted. Until then a new Volume of the same name has the data again. Applies to Volumes with deletionPolicy Delete; with Retain the data stays. 0s deletes it at once. Defaults to 24h. Must be a duration from 0s to 8760h, such as 24h."
+                description: "How long the storage nodes keep the data of a Volume or Snapshot that was deleted. Until then a new Volume of the same name adopts the data. Applies to Volumes with deletionPolicy Delete; with Retain the data stays. 0s deletes it at once. Defaults to 24h. Must be a duration from 0s to 8760h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -11737,7 +11737,7 @@ spec:
                   rule: has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
               tls:
                 default: {}
-                description: Certificates by which the processes of the cluster identify and encrypt.
+                description: TLS certificates with which the processes of the cluster authenticate each other and encrypt their connections.
                 properties:
                   caSecretName:
                     description: "Secret in the same namespace with a CA of your own: its certificate in tls.crt and its key in tls.key, as cert-manager writes them. If omitted, the operator creates a CA. After a change, the operator moves the cluster to the new CA without an interruption."
@@ -11854,7 +11854,7 @@ spec:
                       description: "Why data cannot be read, moved or deleted. Absent if the store works."
                       type: string
                     store:
-                      description: The store as spec.coldStores last had it.
+                      description: The latest entry of spec.coldStores for this store.
                       properties:
                         credentialsSecretRef:
                           description: "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or for gs:// with workload identity."
@@ -11938,7 +11938,7 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               deletedVolumes:
-                description: "Volumes that were deleted and whose data the storage nodes still have. A new Volume of the same name has it again. At most 100, those that are deleted next first."
+                description: "Volumes that were deleted and whose data the storage nodes still have. A new Volume of the same name adopts the data. At most 100, sorted by the time at which their data is deleted."
                 items:
                   properties:
                     deletedTime:
@@ -12151,7 +12151,7 @@ spec:
                     type: string
                 type: object
               release:
-                description: "Version of the operator, and image that belongs to it, with which all pods were last updated."
+                description: Operator version and default image to which all pods were last updated.
                 type: string
               selector:
                 description: "Label selector of the storage nodes' pods, for the scale subresource."

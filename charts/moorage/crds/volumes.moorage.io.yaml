@@ -421,7 +421,7 @@ spec:
                       maxLength: 1024
                       type: string
                     s3Filter:
-                      description: "Element in which S3 clients get the conditions, if another one than usual: some compare it with what they sent."
+                      description: "XML element in which S3 returns the conditions of the rule, if it is not the usual one. Some clients compare the answer with what they sent."
                       enum:
                       - And
                       - Prefix
@@ -582,7 +582,7 @@ spec:
                 - site
                 type: object
               restoreFrom:
-                description: "Backup from which the volume is filled when it is created. It serves requests when everything is there. If the cluster has data of this volume already, nothing is restored."
+                description: "Backup from which the volume is filled when it is created. It serves requests when the restore is complete. If the cluster has data of this volume already, nothing is restored."
                 properties:
                   at:
                     description: "Time of the wanted state in RFC 3339, such as 2026-12-24T18:00:00Z. The latest backup that is not newer is restored. If omitted, the latest."
@@ -657,7 +657,7 @@ spec:
                 - Standby
                 type: string
               s3:
-                description: What only the S3 API knows about the volume.
+                description: Settings that only the S3 API uses.
                 properties:
                   encryption:
                     description: "Encrypts objects whose requests do not ask for it (SSE-S3, SSE-KMS). Needs a key of the cluster, unless the volume is encrypted."
@@ -1477,7 +1477,7 @@ spec:
                       maxLength: 1024
                       type: string
                     s3Filter:
-                      description: "Element in which S3 clients get the conditions, if another one than usual: some compare it with what they sent."
+                      description: "XML element in which S3 returns the conditions of the rule, if it is not the usual one. Some clients compare the answer with what they sent."
                       enum:
                       - And
                       - Prefix
@@ -1638,7 +1638,7 @@ spec:
                 - site
                 type: object
               restoreFrom:
-                description: "Backup from which the volume is filled when it is created. It serves requests when everything is there. If the cluster has data of this volume already, nothing is restored."
+                description: "Backup from which the volume is filled when it is created. It serves requests when the restore is complete. If the cluster has data of this volume already, nothing is restored."
                 properties:
                   at:
                     description: "Time of the wanted state in RFC 3339, such as 2026-12-24T18:00:00Z. The latest backup that is not newer is restored. If omitted, the latest."
@@ -1713,7 +1713,7 @@ spec:
                 - Standby
                 type: string
               s3:
-                description: What only the S3 API knows about the volume.
+                description: Settings that only the S3 API uses.
                 properties:
                   encryption:
                     description: "Encrypts objects whose requests do not ask for it (SSE-S3, SSE-KMS). Needs a key of the cluster, unless the volume is encrypted."

@@ -1,6 +1,6 @@
 {{/*
 Permissions of the operator in each namespace that it watches. They include all permissions of the API servers' Role, because
-Kubernetes lets nobody grant a permission that they do not hold.
+In Kubernetes, a subject can grant only the permissions that it holds.
 */}}
 {{- define "moorage.rights" -}}
 - apiGroups: [moorage.io]
@@ -17,7 +17,7 @@ Kubernetes lets nobody grant a permission that they do not hold.
 - apiGroups: [moorage.io]
   resources: [storageclusters/finalizers, storageusers/finalizers]
   verbs: [update]
-# No data is deleted while the namespace is.
+# The operator deletes no data while the namespace is terminating.
 - apiGroups: [""]
   resources: [namespaces]
   verbs: [get]

@@ -70,7 +70,7 @@ rules:
   - apiGroups: [moorage.io]
     resources: [storageclusters/finalizers, storageusers/finalizers]
     verbs: [update]
-  # No data is deleted while the namespace is.
+  # The operator deletes no data while the namespace is terminating.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]

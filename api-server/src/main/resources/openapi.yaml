@@ -72,7 +72,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
       summary: Check entries, reference counts and extents in all groups against each other, while the volume is in use
-      parameters: [{name: repair, in: query, description: 'Mend differences between groups: hold lost extents again, free left-over ones', schema: {type: boolean}}]
+      parameters: [{name: repair, in: query, description: 'Repair differences between groups: hold lost extents again, free left-over ones', schema: {type: boolean}}]
       responses:
         '200':
           description: Numbers of checked records, and the differences found

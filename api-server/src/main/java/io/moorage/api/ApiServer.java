@@ -54,7 +54,7 @@ import javax.net.ssl.SSLContext;
  * <tr><td>{@code server.port}</td><td>files, keys and feeds; S3 below /s3; administration, unless it has a port</td></tr>
  * <tr><td>{@code administration.port}</td><td>the same, with administration</td></tr>
  * <tr><td>{@code s3.port}</td><td>S3</td></tr>
- * <tr><td>{@code metrics.port}</td><td>metrics for Prometheus, which shows a client certificate</td></tr>
+ * <tr><td>{@code metrics.port}</td><td>metrics, for clients with a certificate of the cluster</td></tr>
  * <tr><td>{@code health.port}</td><td>liveness and readiness</td></tr>
  * </table>
  */

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /**
  * File names for the parts of keys. Most keys are paths already. The others get a {@code %}: names that file systems do not have, such as
- * {@code ..} or none at all, characters that they do not like, and directories for which a name is taken or which are too long.
+ * {@code ..} or none at all, characters that they forbid, and directories for which a name is taken or which are too long.
  */
 final class KeyNames {
     /** Names of directories that are no part of a key, but hold a portion of a long directory, begin with this. */

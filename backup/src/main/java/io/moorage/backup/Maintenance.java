@@ -38,7 +38,7 @@ public final class Maintenance {
      * exclusive lock.
      *
      * @param expired backups to delete
-     * @param previous when the previous run began; the work of days without a run is made up for
+     * @param previous when the previous run began; this run catches up on the days without one
      * @param verifyDays within so many days all data is read once
      * @return a summary for people
      * @throws RepositoryException if data is missing or damaged

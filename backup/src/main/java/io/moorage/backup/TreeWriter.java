@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Writes entries, which come in byte order of their keys, as trees. A directory
- * with thousands of files is cut into portions, where the hash of a name says so: a file that is added then changes one portion only, and
- * the others are not stored again.
+ * with thousands of files is cut into portions, at boundaries that the hashes of the names decide: a file that is added then changes one
+ * portion only, and the others are not stored again.
  *
  * <p>A directory can be written only when its files are copied. Closed directories therefore wait in a queue, so that the files of the
  * next ones are copied meanwhile. Only these and the directories of the present key are in memory. Not thread-safe.

@@ -138,7 +138,7 @@ final class ClassArchiveWarmup {
             }
             ClusterDirectory.delete(cluster.directory());
         } catch (Exception e) {
-            // Nobody reads messages of this program.
+            // This program's messages are never shown.
         }
     }
 }

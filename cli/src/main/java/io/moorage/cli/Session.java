@@ -170,7 +170,7 @@ public final class Session {
             server = server.trusting(Files.readString(ca.get()));
         }
         Path usual = ClusterDirectory.credentials(dataDirectory());
-        // The key of a local cluster is no business of other machines.
+        // The access key of a local cluster must not be sent to other machines.
         boolean offered = Files.exists(usual) && (server.isLoopback() || !ClusterDirectory.existsIn(dataDirectory()));
         Optional<Path> credentials = file(CREDENTIALS).or(() -> offered ? Optional.of(usual) : Optional.empty());
         return credentials.isPresent() ? withKey(server, credentials.get()) : server;

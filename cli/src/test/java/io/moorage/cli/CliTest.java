@@ -251,7 +251,7 @@ class CliTest {
         answers(401, "unauthenticated", "this request needs credentials");
         assertThat(moorage("volume", "ls")).isEqualTo(1);
         assertThat(authorization).isNull();
-        assertThat(text(err)).contains("serves nobody without credentials; set MOORAGE_CREDENTIALS to a file");
+        assertThat(text(err)).contains("requires credentials; set MOORAGE_CREDENTIALS to a file");
 
         answers(403, "forbidden", "ann may not write to photos");
         assertThat(moorage("volume", "ls")).isEqualTo(1);

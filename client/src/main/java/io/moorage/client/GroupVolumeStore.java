@@ -204,7 +204,7 @@ record GroupVolumeStore(
     /** Pins the earlier state that a call reads if the volume has a history window. Returns the action that releases it. */
     private Runnable tryPinState(CallOptions call) {
         try {
-            // A window implies store format 5. In an older format the pin would be retried until the deadline.
+            // A history window implies store format 5. In an older format the pin would be retried until the deadline.
             if (hasHistoryWindow(call)) {
                 return pins.pinState(volume, call.asOfVersion(), call).release();
             }

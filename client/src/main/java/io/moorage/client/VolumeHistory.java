@@ -245,7 +245,7 @@ public final class VolumeHistory {
         return calls.readHistory(volume.group(), request.setVolumeId(volume.id()), fromLeader(call));
     }
 
-    /** A replica that lags would take a name or a time for another state. So only a call that asks for it reads from any replica. */
+    /** A lagging replica could resolve a name or a time to the wrong state. So reads are eventual only if the call asks for that. */
     private CallOptions fromLeader(CallOptions call) {
         boolean isEventual = volume.consistency() == Consistency.CONSISTENCY_EVENTUAL;
         return call.withDefaultConsistency(isEventual ? Consistency.CONSISTENCY_QUORUM : volume.consistency());

@@ -111,7 +111,7 @@ public interface VolumeStore {
     /**
      * Compares entries, reference counts and extents in all groups. Reads the whole namespace, but not the data.
      *
-     * @param repair whether to mend differences between groups
+     * @param repair whether to repair differences between groups
      */
     VolumeCheck check(boolean repair);
 }

@@ -58,7 +58,7 @@ public record ApiSpec(
         ApiTls tls,
 
         @JsonPropertyDescription(
-                "OpenID Connect issuers whose tokens are accepted. subjects of StorageUsers say who signs in with them. API servers apply a change without a restart.")
+                "OpenID Connect issuers whose tokens are accepted. spec.subjects of a StorageUser lists the identities that sign in as that user. API servers apply a change without a restart.")
         @Size(max = 16)
         @ValidationRule(
                 value =
@@ -141,7 +141,7 @@ public record ApiSpec(
             String groupsClaim,
 
             @JsonPropertyDescription(
-                    "Text before the names of users and groups, such as partners:, which subjects of StorageUsers repeat. Different issuers need different prefixes, because each could issue the names of another.")
+                    "Prefix for the names of this issuer's users and groups, such as partners:. spec.subjects of StorageUsers must include it. Different issuers need different prefixes, because each could issue the names of another.")
             @Size(max = 63)
             String prefix,
 

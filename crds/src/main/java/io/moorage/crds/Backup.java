@@ -31,7 +31,7 @@ import java.util.List;
 @ShortNames("mbak")
 @Categories(Moorage.CATEGORY)
 @JsonClassDescription(
-        "Copies a Volume or Snapshot to a place outside of the cluster, once. Only what that place does not have is copied. Deleting the Backup resource does not delete the copy.")
+        "Copies a Volume or Snapshot to a place outside of the cluster, once. Only data that the repository lacks is copied. Deleting the Backup resource does not delete the copy.")
 @AdditionalPrinterColumn(
         name = "Volume",
         jsonPath = ".spec.source.volumeRef.name",
@@ -86,7 +86,7 @@ public class Backup extends CustomResource<Backup.BackupSpec, Backup.BackupStatu
             BackupRepository repository,
 
             @JsonPropertyDescription(
-                    "Time after which a Backup that is not complete is given up. What it has copied is used by the next one.")
+                    "Time after which an incomplete Backup fails. The next Backup reuses the data that it has copied.")
             @Default("24h")
             @Size(max = 32)
             @ValidationRule(value = IS_DEADLINE, message = DEADLINE_MESSAGE)
@@ -148,7 +148,7 @@ public class Backup extends CustomResource<Backup.BackupSpec, Backup.BackupStatu
             @JsonPropertyDescription("When copying started.")
             String startTime,
 
-            @JsonPropertyDescription("When the backup was complete.")
+            @JsonPropertyDescription("When the backup was completed.")
             String completionTime) {
         public BackupStatus {
             conditions = conditions == null ? List.of() : List.copyOf(conditions);

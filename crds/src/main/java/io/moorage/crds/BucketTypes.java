@@ -163,7 +163,7 @@ public final class BucketTypes {
             List<ClassTransition> transitions,
 
             @JsonPropertyDescription(
-                    "Element in which S3 clients get the conditions, if another one than usual: some compare it with what they sent.")
+                    "XML element in which S3 returns the conditions of the rule, if it is not the usual one. Some clients compare the answer with what they sent.")
             FilterElement s3Filter) {
         public LifecycleRule {
             enabled = enabled == null ? true : enabled;

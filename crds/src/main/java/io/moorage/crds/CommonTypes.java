@@ -21,7 +21,7 @@ public final class CommonTypes {
             @Pattern(ValidationRules.DNS_SUBDOMAIN)
             String name) {}
 
-    /** A place for backups outside of the cluster, and how to get there. */
+    /** A place for backups outside of the cluster, and how to connect to it. */
     @RecordBuilder
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
     public record BackupRepository(

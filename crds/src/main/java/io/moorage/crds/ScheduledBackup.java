@@ -35,7 +35,7 @@ import java.util.List;
 @ShortNames("msbak")
 @Categories(Moorage.CATEGORY)
 @JsonClassDescription(
-        "Creates a Backup of each of some Volumes by a schedule, and deletes old ones from the repository. Of times that were missed, only the latest is made up for.")
+        "Creates a Backup of each of some Volumes by a schedule, and deletes old ones from the repository. After missed times, only the latest one is run.")
 @AdditionalPrinterColumn(name = "Schedule", jsonPath = ".spec.schedule", type = AdditionalPrinterColumn.Type.STRING)
 @AdditionalPrinterColumn(
         name = "Ready",
@@ -82,7 +82,7 @@ public class ScheduledBackup
             Boolean suspend,
 
             @JsonPropertyDescription(
-                    "Which backups of this schedule are kept, of each volume; the others are deleted from the repository once a day. What another backup needs stays.")
+                    "Which backups of this schedule are kept for each volume. The others are deleted from the repository once a day, except for data that kept backups share.")
             @Required
             Retention keep,
 
@@ -90,7 +90,7 @@ public class ScheduledBackup
             BackupRepository repository,
 
             @JsonPropertyDescription(
-                    "Time after which a Backup that is not complete is given up. What it has copied is used by the next one.")
+                    "Time after which an incomplete Backup fails. The next Backup reuses the data that it has copied.")
             @Default("24h")
             @Size(max = 32)
             @ValidationRule(value = Backup.IS_DEADLINE, message = Backup.DEADLINE_MESSAGE)
@@ -134,7 +134,7 @@ public class ScheduledBackup
             @JsonPropertyDescription("When the next backups are due.")
             String nextScheduleTime,
 
-            @JsonPropertyDescription("When the backups were due that are the latest of which all are complete.")
+            @JsonPropertyDescription("Scheduled time of the latest run whose backups are all complete.")
             String lastSuccessfulTime,
 
             @JsonPropertyDescription(

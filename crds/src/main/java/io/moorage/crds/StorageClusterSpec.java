@@ -82,7 +82,8 @@ public record StorageClusterSpec(
         @JsonPropertyDescription("API servers in front of the storage nodes.") @Default("{}")
         ApiSpec api,
 
-        @JsonPropertyDescription("Certificates by which the processes of the cluster identify and encrypt.")
+        @JsonPropertyDescription(
+                "TLS certificates with which the processes of the cluster authenticate each other and encrypt their connections.")
         @Default("{}")
         TlsSpec tls,
 
@@ -110,7 +111,7 @@ public record StorageClusterSpec(
         NodeAutoscaling autoscaling,
 
         @JsonPropertyDescription(
-                "How long the storage nodes keep the data of a Volume or Snapshot that was deleted. Until then a new Volume of the same name has the data again. Applies to Volumes with deletionPolicy Delete; with Retain the data stays. 0s deletes it at once.")
+                "How long the storage nodes keep the data of a Volume or Snapshot that was deleted. Until then a new Volume of the same name adopts the data. Applies to Volumes with deletionPolicy Delete; with Retain the data stays. 0s deletes it at once.")
         @Default("24h")
         @Size(max = 32)
         @ValidationRule(

@@ -63,8 +63,7 @@ public record StorageClusterStatus(
         @JsonPropertyDescription("The rolling update in progress. Absent if there is none.")
         UpdateStatus update,
 
-        @JsonPropertyDescription(
-                "Version of the operator, and image that belongs to it, with which all pods were last updated.")
+        @JsonPropertyDescription("Operator version and default image to which all pods were last updated.")
         String release,
 
         @JsonPropertyDescription(
@@ -75,7 +74,7 @@ public record StorageClusterStatus(
         RebalancingStatus rebalancing,
 
         @JsonPropertyDescription(
-                "Volumes that were deleted and whose data the storage nodes still have. A new Volume of the same name has it again. At most 100, those that are deleted next first.")
+                "Volumes that were deleted and whose data the storage nodes still have. A new Volume of the same name adopts the data. At most 100, sorted by the time at which their data is deleted.")
         List<DeletedVolume> deletedVolumes,
 
         @JsonPropertyDescription("The stores of spec.coldStores, and removed ones until they are empty.")

@@ -67,7 +67,7 @@ public final class TierTypes {
     /** Observed state of a cold store. */
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
     public record ColdStoreStatus(
-            @JsonPropertyDescription("The store as spec.coldStores last had it.")
+            @JsonPropertyDescription("The latest entry of spec.coldStores for this store.")
             ColdStore store,
 
             @JsonPropertyDescription("Bytes of all volumes in the store.")

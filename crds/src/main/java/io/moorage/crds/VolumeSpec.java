@@ -159,7 +159,7 @@ public record VolumeSpec(
         @ValidationRule(value = "self.startsWith('{')", message = "must be a JSON document that begins with {")
         String policy,
 
-        @JsonPropertyDescription("What only the S3 API knows about the volume.")
+        @JsonPropertyDescription("Settings that only the S3 API uses.")
         S3Settings s3,
 
         @JsonPropertyDescription(
@@ -179,7 +179,7 @@ public record VolumeSpec(
         SnapshotSchedule snapshots,
 
         @JsonPropertyDescription(
-                "Backup from which the volume is filled when it is created. It serves requests when everything is there. If the cluster has data of this volume already, nothing is restored.")
+                "Backup from which the volume is filled when it is created. It serves requests when the restore is complete. If the cluster has data of this volume already, nothing is restored.")
         RestoreSource restoreFrom,
 
         @JsonPropertyDescription(

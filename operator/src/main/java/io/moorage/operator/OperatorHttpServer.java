@@ -36,7 +36,7 @@ final class OperatorHttpServer implements AutoCloseable {
     private final HttpServer health;
     private final HttpsServer metrics;
     private final Config kubernetes;
-    /** Apart, so that slow calls for metrics do not make the kubelet restart the operator. */
+    /** A separate server, so that slow calls for metrics do not make the kubelet restart the operator. */
     private final ExecutorService healthExecutor = Executors.newSingleThreadExecutor(DaemonThreads.named("health"));
 
     private final ExecutorService metricsExecutor = Executors.newSingleThreadExecutor(DaemonThreads.named("metrics"));

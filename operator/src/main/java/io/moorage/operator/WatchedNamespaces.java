@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out which of the configured namespaces the operator may read. A namespace takes the operator's RoleBinding with it when it is
- * deleted. An operator that insists on it could not start, and would leave the clusters in the other namespaces alone. So it watches
- * those that it may read, and restarts when their number changes.
+ * Finds out which of the configured namespaces the operator may read. Deleting a namespace also deletes the operator's RoleBinding in it.
+ * If the operator still required that namespace, it could not start, and would not manage the clusters in the others. So it watches only
+ * the readable namespaces, and restarts when that set changes.
  */
 final class WatchedNamespaces {
     private static final Logger LOG = LoggerFactory.getLogger(WatchedNamespaces.class);
@@ -30,7 +30,7 @@ final class WatchedNamespaces {
         this.intervalMs = intervalMs;
     }
 
-    /** Waits until there is at least one. An empty set would mean all namespaces. */
+    /** Waits until at least one namespace is readable. An empty set would mean all namespaces. */
     Set<String> awaitReadable() throws InterruptedException {
         Set<String> readable = readable(Set.of());
         while (readable.isEmpty() && !configured.isEmpty()) {
@@ -44,7 +44,7 @@ final class WatchedNamespaces {
         return readable;
     }
 
-    /** Returns when the namespaces that the operator may read are others than these. */
+    /** Blocks until the set of readable namespaces differs from the given one. */
     void awaitChange(Set<String> watched) throws InterruptedException {
         Set<String> readable = watched;
         while (readable.equals(watched)) {
@@ -54,7 +54,7 @@ final class WatchedNamespaces {
         LOG.warn("The operator may read the namespaces {} now, instead of {}", readable, watched);
     }
 
-    /** @param otherwise what applies to a namespace for which Kubernetes gives no answer */
+    /** @param otherwise decides about a namespace for which Kubernetes gives no answer */
     private Set<String> readable(Set<String> otherwise) {
         Set<String> readable = new TreeSet<>();
         for (String namespace : configured) {

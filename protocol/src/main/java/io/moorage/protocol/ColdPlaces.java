@@ -14,8 +14,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Tells cold stores from groups. The id of a cold store stands wherever that of a data group can: in the place of an extent, in a
- * volume's placements, in the outbox. It is a UUID of version 8 (RFC 9562 §5.8) with a fixed first half; groups have versions 3 and 4.
+ * Distinguishes the ids of cold stores from those of groups. The id of a cold store stands wherever that of a data group can: in the place
+ * of an extent, in a volume's placements, in the outbox. It is a UUID of version 8 (RFC 9562 §5.8) with a fixed first half; groups have
+ * versions 3 and 4.
  */
 public final class ColdPlaces {
     /** The first store format that has cold stores. */

@@ -24,7 +24,7 @@ import java.util.Map;
 
 /**
  * Parses messages without copying their one long byte field: it refers to the network buffers that gRPC received. These
- * buffers are reference-counted. Whoever handles a message must call {@link #release} when it is done, and must not use
+ * buffers are reference-counted. The handler of a message must call {@link #release} when it is done, and must not use
  * any part of the message afterwards. Thread-safe.
  *
  * <p>gRPC passes its buffers on by {@link Detachable} and {@link HasByteBuffer} (since grpc-java 1.39). With a

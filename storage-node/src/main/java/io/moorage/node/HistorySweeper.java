@@ -23,8 +23,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  *
  * <p>One sweep every 5 s is enough for what readers leave behind. But the release of a snapshot can leave as many records as the volume has
  * entries, ten million or more. Then sweeps follow each other every 100 ms, up to 10,000 records per second, until they have seen all
- * records. The same happens if a volume has much history and no pin: a snapshot may have been created and released between two
- * looks. Sweeps also give back the extents that a deleted volume had borrowed, and purge tombstones.
+ * records. The same happens if a volume has much history and no pin: a snapshot may have been created and released between two checks.
+ * Sweeps also give back the extents that a deleted volume had borrowed, and purge tombstones.
  *
  * <p>A history window leaves records behind as fast as clients write. So a sweep that frees a tenth of its records is also followed by
  * the next one after 100 ms.
@@ -38,7 +38,7 @@ final class HistorySweeper {
     private final Map<UUID, Progress> groups = new ConcurrentHashMap<>();
 
     private static final class Progress {
-        /** Versions of the snapshots, the backups and the specs with a history window that were there at the last look. */
+        /** Versions of the snapshots, the backups and the specs with a history window that existed at the last check. */
         private volatile Set<Long> snapshots = Set.of();
 
         /** Whether the last sweep freed so much that the next one should follow soon. */

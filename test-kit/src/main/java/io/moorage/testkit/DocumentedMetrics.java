@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 
 /**
  * The names of metrics in docs/reference/configuration.md. Each program's tests compare them with what it exports, and
- * the chart's tests with what alerts and the dashboard use, so that no alert waits for a metric that nobody exports.
+ * the chart's tests with what alerts and the dashboard use, so that no alert waits for a metric that no program exports.
  */
 public final class DocumentedMetrics {
     private static final Path PAGE = Path.of("../docs/reference/configuration.md");

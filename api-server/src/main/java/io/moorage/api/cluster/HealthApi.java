@@ -17,7 +17,7 @@ import java.util.concurrent.locks.ReentrantLock;
 public final class HealthApi {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Everyone may ask whether the server is ready, so the cluster is asked only once in this time. */
+    /** Readiness needs no credentials, so the cluster's answer is cached for this time. */
     private static final long PROBE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final ControlPlane plane;

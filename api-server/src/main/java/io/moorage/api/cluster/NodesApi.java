@@ -55,7 +55,7 @@ public final class NodesApi {
         accepted(exchange, plane.remove(name(exchange)));
     }
 
-    /** The operator carries the change out. The node shows the progress; a removed one is 404 in the end. */
+    /** The operator carries the change out. GET of the node shows the progress, and answers 404 once it is removed. */
     private static void accepted(HttpExchange exchange, ManagedNode node) throws IOException {
         exchange.context().header("Location", "/storage/nodes/" + node.name());
         exchange.json(202, json(node));

@@ -18,12 +18,13 @@ public interface VolumeSettings {
      * A volume as its resource describes it.
      *
      * @param resourceVersion changes with the spec
-     * @param isEncrypted whether new data is encrypted at rest. The spec only asks for that, and that of a clone does not
+     * @param isEncrypted whether new data is encrypted at rest. The spec cannot tell: encrypting takes time, and a clone's spec lacks the
+     *     field
      */
     record DescribedVolume(
             String name, Instant created, String resourceVersion, VolumeSpec spec, boolean isEncrypted) {}
 
-    /** Whether a change is complete when other requests see it, or only when the storage nodes have it. */
+    /** What a change waits for: until other requests see it, or until the storage nodes have applied it. */
     enum Effect {
         ON_API_SERVERS,
         ON_STORAGE_NODES

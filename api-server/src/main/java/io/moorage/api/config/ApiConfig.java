@@ -34,7 +34,7 @@ public record ApiConfig(
     /**
      * The port for user data.
      *
-     * @param shutdownSeconds how long running requests may go on when the server is stopped; default 10
+     * @param shutdownSeconds how long running requests may continue when the server is stopped; default 10
      * @param tlsDirectory certificate (tls.crt, tls.key) with which this port and those of administration and S3 serve HTTPS; null:
      *     HTTP, which is refused unless the server listens to this machine only
      * @param trustedProxies networks of proxies that name the address of the client, by headers or by the PROXY protocol

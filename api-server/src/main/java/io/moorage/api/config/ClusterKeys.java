@@ -51,7 +51,7 @@ public final class ClusterKeys {
         }
     }
 
-    /** @param file how error messages name it */
+    /** @param file name of the file, for error messages */
     public static ClusterKeys parse(List<String> lines, String file) {
         Map<String, byte[]> keys = new LinkedHashMap<>();
         int number = 0;

@@ -36,7 +36,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers changes to webhooks, at least once and in order.
+ * Delivers changes to webhooks, at least once and in order, and retries failed deliveries with back-off.
  *
  * <p>One API server of the cluster does it for all webhooks. It is elected by a lease in the volume {@code system}, and writes the
  * progress of a webhook only together with a check that it still holds that lease (a fencing token). Its successor continues from the
@@ -219,7 +219,7 @@ public final class WebhookDelivery implements AutoCloseable {
         return Math.min(MAX_BACKOFF_MS, ThreadLocalRandom.current().nextLong(1000, base * 3));
     }
 
-    /** Whether the users who created a webhook still have the right to read what it sends away. */
+    /** Whether the users who created a webhook still have the right to read the changes that it delivers. */
     private boolean mayOwnersRead(Webhook webhook, String volume) {
         List<User> owners = webhook.owners().stream()
                 .flatMap(owner -> users.byName(owner).stream())

@@ -197,7 +197,7 @@ public final class FileReads {
         exchange.json(200, json);
     }
 
-    /** Checks the volume's entries, reference counts and extents against each other; mends differences with ?repair=true. */
+    /** Checks the volume's entries, reference counts and extents against each other; repairs differences with ?repair=true. */
     public void check(HttpExchange exchange) throws IOException {
         VolumeCheck check =
                 volumes.store(exchange, exchange.pathParam("volume")).check(exchange.flag("repair"));

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * snapshot, so that grants and policies on prefixes apply as in the present state.
  *
  * <p>No file or object can be created below {@code .snapshot/}. A volume may have such keys from an earlier release or from the key-value
- * API. They can be read and deleted. While {@code .snapshot/NAME/} has stored keys or versions, it does not show the snapshot NAME.
+ * API. They can be read and deleted. As long as keys or versions are stored below {@code .snapshot/NAME/}, they hide the snapshot NAME.
  *
  * @param root {@code .snapshot/NAME/}
  * @param key the rest of the path

@@ -48,7 +48,7 @@ public record ClientConnection(String address, boolean isSecure) {
         return proxies.stream().anyMatch(range -> range.contains(address));
     }
 
-    /** The clients of each proxy, the first one first. */
+    /** The addresses that the proxies recorded, beginning with the original client. */
     private static List<Hop> hops(HttpServletRequest request) {
         List<Hop> hops = forwardedFor(request);
         // Most proxies extend X-Forwarded-For and pass on whatever Forwarded the client has made up.

@@ -108,7 +108,7 @@ public final class HttpExchange {
     }
 
     /**
-     * Reads a body that a handler needs as a whole. What all requests have read in this way, and not finished, takes at most 64 MiB. Only
+     * Reads a body that a handler needs as a whole. The bodies of all running requests together take at most 64 MiB. Only
      * bytes that have arrived count, so that slow senders cannot occupy the memory.
      *
      * @param body this request's, perhaps decoded
@@ -359,7 +359,7 @@ public final class HttpExchange {
         context.result(JSON.writeValueAsBytes(value));
     }
 
-    /** A body that is read into memory, and takes it from the pipeline as it arrives. */
+    /** A body that is read into memory. It reserves that memory in the pipeline as its bytes arrive. */
     private final class BufferedBodyStream extends FilterInputStream {
         private long bytes;
 

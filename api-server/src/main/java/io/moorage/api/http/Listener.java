@@ -139,9 +139,11 @@ public final class Listener {
         return connector;
     }
 
-    /** For clients of other makers also TLS 1.2, with the ciphers that Jetty considers safe. */
+    /** Allows TLS 1.2 too for third-party clients, with the ciphers that Jetty considers safe. */
     private static SslConnectionFactory tls(SSLContext context, boolean demandsCertificate, HttpConfiguration http) {
-        // Lets requests know that they arrived by TLS. Clients may use any name: they check the certificate, not we.
+        // Lets requests know that they arrived by TLS. The SNI host check is off: clients may use any name, and verify
+        // the certificate
+        // themselves.
         http.addCustomizer(new SecureRequestCustomizer(false));
         SslContextFactory.Server factory = new SslContextFactory.Server();
         factory.setSslContext(context);
@@ -152,8 +154,8 @@ public final class Listener {
     }
 
     /**
-     * Takes the address of a client from the PROXY protocol, which load balancers without HTTP use. Only trusted ones may:
-     * everyone else could claim any address.
+     * Takes the address of a client from the PROXY protocol, which load balancers without HTTP use. Only trusted proxies may use it,
+     * because a client could claim any address.
      */
     private static final class TrustedProxies extends ProxyConnectionFactory {
         private final List<IpRange> proxies;

@@ -57,7 +57,7 @@ public final class RequestPipeline {
         enum Failure {
             /** As many requests are running as {@code limits.concurrent-requests} allows. */
             OVERLOADED,
-            /** The request bodies in memory take as much as all requests together may. */
+            /** The memory for buffered request bodies is used up. */
             BUFFERS_FULL,
             /** The body arrives more slowly than {@code limits.min-bytes-per-second}. */
             BODY_TOO_SLOW,

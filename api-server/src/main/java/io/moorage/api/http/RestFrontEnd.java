@@ -22,7 +22,7 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
     private static final Pattern VALID_ID = Pattern.compile("[\\w.:-]{1,128}");
 
     /**
-     * One line of the table of routes. None can be written without its permission.
+     * One line of the table of routes. Every route must name its permission.
      *
      * @param path template with {parameters}; a final * matches the rest of the path
      */

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 final class BucketCarryOver {
     private static final Logger LOG = LoggerFactory.getLogger(BucketCarryOver.class);
-    /** Names to try for a volume that was a bucket. */
+    /** How many names to try for the volume of a bucket. */
     private static final int MAX_CANDIDATES = 10;
 
     private final KubernetesConnection kubernetes;

@@ -241,7 +241,7 @@ final class KubernetesNodes {
         });
     }
 
-    /** Changes spec.nodes, and returns the node that comes or goes last. */
+    /** Changes spec.nodes, and returns the last node to be added or removed. */
     private ManagedNode setNodes(ToIntFunction<StorageCluster> count) {
         int[] before = {0};
         StorageCluster changed = patcher.patch(
@@ -262,7 +262,7 @@ final class KubernetesNodes {
                 },
                 this::noCluster);
         int after = changed.getSpec().nodes();
-        // The next request, which follows the change, must see it.
+        // A request that follows this one must see the change.
         watch.await(
                 () -> watch.cluster()
                         .filter(cluster -> cluster.getSpec().nodes() == after)

@@ -175,7 +175,7 @@ final class KubernetesVolumes implements VolumeSettings {
         }
         desired.setSpec(settings.apply(desired.getSpec()));
         Optional<MoorageException> refusal = refusalOfSize(desired, request.quotaBytes());
-        // A repeated request, or one that brings back a deleted volume, needs no new promise.
+        // A repeated request, or one that brings back a deleted volume, is not checked against overcommitPercent.
         if (refusal.isPresent()
                 && read(request.name()) == null
                 && live.stored(request.name()).isEmpty()) {
@@ -197,7 +197,7 @@ final class KubernetesVolumes implements VolumeSettings {
         return new Creation(await(there, VolumeResources::isUsable, end), existed);
     }
 
-    /** Anticipates the operator's decision, so that the caller gets an error instead of a Volume that waits. */
+    /** Checks spec.storage.overcommitPercent as the operator will, so that the caller gets an error instead of a Volume that waits. */
     private Optional<MoorageException> refusalOfSize(Volume volume, long sizeBytes) {
         String name = volume.getMetadata().getName();
         long othersBytes = PromisedSpace.totalBytes(

@@ -32,7 +32,7 @@ import java.util.Map;
  * share the log of their group.
  */
 public final class LogApi {
-    /** An answer of the leader takes some time, even if the index was committed long ago. */
+    /** The leader needs some time to answer, even if the index was committed long ago. */
     static final int MIN_WAIT_MS = 200;
 
     private static final Duration MIN_WAIT = Duration.ofMillis(MIN_WAIT_MS);

@@ -36,7 +36,7 @@ public final class RaftApi {
     private static final int DEFAULT_WAIT_MS = 10_000;
     private static final int MAX_WAIT_MS = 60_000;
     private static final int MAX_COMMITS = 1000;
-    /** What the JSON of a command is called here, if that is not its name in snake case. */
+    /** JSON fields whose name in this API is not just their name in snake case. */
     private static final Map<String, String> NAMES =
             Map.of("expectedValue", "compare_value", "expectedValueBase64", "compare_value_base64");
 

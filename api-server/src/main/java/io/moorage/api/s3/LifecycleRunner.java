@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>One thread scans all buckets 24 times a day (a configured shorter day has proportionally shorter pauses, at least
  * 0.5 s). In each bucket it aborts expired uploads and then goes through all versions, key by key, newest first.
- * Uploads that no rule covers are aborted after 30 days.
+ * Incomplete multipart uploads that no AbortIncompleteMultipartUpload rule covers are aborted after 30 days.
  *
  * <p>Every API server runs this without coordination. That is safe, because each deletion names the version that was
  * examined and fails if the key has changed since. Locked versions stay. Errors end the scan of the bucket until the

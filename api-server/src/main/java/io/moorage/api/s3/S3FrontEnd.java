@@ -108,7 +108,7 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
         routes.dispatch(route, new S3Exchange(http, head, target, authentication));
     }
 
-    /** A key that the customer keeps must not be readable on the way (SSE-C). Within this machine nothing is on the way. */
+    /** An SSE-C key must not cross a network in clear text. Loopback connections are exempt. */
     private static void refuseKeysInClear(RequestHead head, ClientConnection client) {
         boolean hasKey = head.headers().names().stream()
                 .anyMatch(name -> name.toLowerCase(Locale.ROOT).endsWith("server-side-encryption-customer-key"));

@@ -413,7 +413,7 @@ final class S3Routes {
         return found.isPresent();
     }
 
-    /** The headers that REST has, too. */
+    /** X-Consistency and X-Deadline-Ms apply as in REST. */
     private static CallOptions options(S3Exchange exchange) {
         try {
             return exchange.http().headerOptions();

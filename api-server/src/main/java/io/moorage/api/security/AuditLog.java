@@ -158,7 +158,7 @@ public final class AuditLog {
         return path;
     }
 
-    /** Strangers could otherwise replace all files of the log in little time. */
+    /** Otherwise unauthenticated clients could quickly rotate all older lines out of the log. */
     private static String shortened(String text) {
         return text.length() <= MAX_TEXT ? text : text.substring(0, MAX_TEXT) + "...";
     }

@@ -100,7 +100,8 @@ public final class Authenticator {
             throw unauthenticated("the token is valid, but no StorageUser lists '" + identity.name()
                     + "' or one of its groups in spec.subjects");
         }
-        // Bucket policies know the names of StorageUsers. The one at the issuer could be that of another StorageUser.
+        // Bucket policies match names of StorageUsers, so the name at the issuer is not used: it could equal that of
+        // another StorageUser.
         return new Principal(
                 signedIn.stream().map(User::name).collect(Collectors.joining(",")),
                 "token of " + identity.name() + " by " + identity.issuer(),

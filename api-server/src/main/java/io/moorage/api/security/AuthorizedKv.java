@@ -199,7 +199,7 @@ final class AuthorizedKv implements Kv {
                 set.changes().stream().map(this::withoutForeignKey).toList(), set.next(), set.more(), set.feed());
     }
 
-    /** Hides where a file was renamed or copied from or to, if that is no business of the reader. */
+    /** Hides where a file was renamed or copied from or to, if the reader has no access to that key. */
     private Change withoutForeignKey(Change change) {
         return change.getOtherKey().isEmpty()
                         || authorizer.allows(Permission.READ, Scope.key(volume, change.getOtherKey()))
@@ -209,7 +209,7 @@ final class AuthorizedKv implements Kv {
 
     @Override
     public AwaitResponse await(long version, CallOptions call) {
-        // Tells only how far the log is. Everyone who may read some keys needs that to follow them.
+        // Reveals only the log position, which every reader of any key needs to follow changes.
         if (!authorizer.sees(volume)) {
             authorizer.check(Permission.LIST, Scope.below(volume, ""));
         }

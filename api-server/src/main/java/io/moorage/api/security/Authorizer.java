@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Decides what the sender of one request may do, for every front end. Whatever no rule allows is denied. The rules, in this order:
+ * Decides what the sender of one request may do, for every front end. The default is to deny. The rules, in this order:
  *
  * <ol>
  *   <li>The policy of the volume: if it denies, no other rule counts; if it allows, none is needed.

@@ -51,7 +51,7 @@ public interface Users {
 
     /** An identity that an issuer of tokens vouches for. @param name of a service account: NAMESPACE/NAME */
     record Subject(Kind kind, String name) {
-        /** What the name names. */
+        /** The kind of identity. */
         public enum Kind {
             /** A ServiceAccount of the Kubernetes cluster. */
             SERVICE_ACCOUNT,

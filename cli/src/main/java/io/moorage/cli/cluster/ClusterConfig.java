@@ -128,7 +128,7 @@ public record ClusterConfig(
         }
     }
 
-    /** These settings, and those of the other ones that are missing here. */
+    /** Returns these settings, with the missing ones taken from the argument. */
     public ClusterConfig or(ClusterConfig other) {
         return new ClusterConfig(
                 first(nodes, other.nodes),

@@ -26,7 +26,7 @@ public final class FsckCommand extends CliCommand {
     @Parameters(paramLabel = "VOLUME", description = "name of the volume")
     private String volume;
 
-    @Option(names = "--repair", description = "mend differences between groups; without it nothing is changed")
+    @Option(names = "--repair", description = "repair differences between groups; without it nothing is changed")
     private boolean repair;
 
     @Override
@@ -57,14 +57,14 @@ public final class FsckCommand extends CliCommand {
             throw Failure.of(
                     ExitCode.CONFLICT,
                     "volume " + volume + " has differences"
-                            + (repair ? "" : "; `moorage fsck --repair " + volume + "` mends those between groups"));
+                            + (repair ? "" : "; `moorage fsck --repair " + volume + "` repairs those between groups"));
         }
         return ExitCode.DONE;
     }
 
     private void report(long extents, String problem) {
         if (extents > 0) {
-            session.info(Units.count(extents, "extent", "extents") + " " + problem + (repair ? "; mended" : ""));
+            session.info(Units.count(extents, "extent", "extents") + " " + problem + (repair ? "; repaired" : ""));
         }
     }
 }

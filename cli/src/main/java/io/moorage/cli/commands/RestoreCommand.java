@@ -217,7 +217,10 @@ public final class RestoreCommand extends CliCommand {
         return created;
     }
 
-    /** Waits until a volume is filled, and returns what went wrong. Puts what is left of a damaged backup into service. */
+    /**
+     * Waits until a volume is filled, and returns what went wrong. If the backup is damaged, makes the volume usable with the files that
+     * were restored.
+     */
     private static Optional<String> await(PlannedResource volume, LocalClusterClient cluster) throws IOException {
         JsonNode outcome = cluster.awaitOutcome(volume.resource(), List.of(FAILED, DAMAGED));
         if (LocalClusterClient.isTrue(outcome, Moorage.READY)) {

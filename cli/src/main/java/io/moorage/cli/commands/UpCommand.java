@@ -86,7 +86,7 @@ public final class UpCommand extends CliCommand {
     @Option(names = "--foreground", description = "keep running, and stop the cluster on Ctrl-C")
     private boolean foreground;
 
-    /** The options, and the file's settings where they say nothing. */
+    /** Merges the options with the settings of the file; options take precedence. */
     private ClusterConfig config;
 
     private record Summary(String api, String data, String kubeconfig, String credentials, List<String> nodes) {}

@@ -59,7 +59,7 @@ final class PodConfig {
             throws InvalidConfigException {
         ObjectNode config = base(pod, program);
         if (!volumes.containsKey(config.at("/tls/directory").asText())) {
-            // Pods of versions before TLS. Those with a certificate could not talk to them.
+            // Pods of versions before TLS are not started: pods with a certificate could not talk to them.
             throw new InvalidConfigException("the pod has no certificate; the operator replaces it by one that has");
         }
         translatePaths(config, volumes);
@@ -86,7 +86,7 @@ final class PodConfig {
             config.withObject("/health").put("host", HOST).put("port", ports.apiHealth(slot));
             config.withObject("/kubernetes")
                     .put("kubeconfig", directory.resolve(Kubeconfig.FILE).toString());
-            // The standard output goes to a file that nobody rotates.
+            // The standard output goes to a file that is not rotated.
             config.withObject("/audit")
                     .put(
                             "file",

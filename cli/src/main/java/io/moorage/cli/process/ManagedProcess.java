@@ -110,7 +110,8 @@ public final class ManagedProcess {
         if (!Files.exists(logs)) {
             PrivateFiles.createDirectory(logs);
         }
-        // Not replaced atomically: that would close a directory of other programs' logs to them.
+        // Not by PrivateFiles.replace, which would restrict the permissions of a log directory that other programs
+        // share.
         PrivateFiles.open(outputFile()).truncate(0).close();
         List<String> full = new ArrayList<>();
         if (Files.isExecutable(SHELL)) {

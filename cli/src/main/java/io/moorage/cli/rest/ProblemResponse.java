@@ -89,7 +89,7 @@ final class ProblemResponse extends IOException {
         return switch (status) {
             case 401 ->
                 failure.withMessage((server.authorization() == null
-                                ? server + " serves nobody without credentials"
+                                ? server + " requires credentials"
                                 : server + " refuses the credentials: " + failure.getMessage())
                         + "; " + server.remedy());
             case 403 -> failure.withMessage(failure.getMessage() + "; `moorage whoami` shows what you may do");

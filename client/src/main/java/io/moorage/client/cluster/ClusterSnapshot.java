@@ -65,7 +65,7 @@ public final class ClusterSnapshot {
         return nodes;
     }
 
-    /** Ids of members that do not answer, and for how long they have not; empty if nobody measures it. */
+    /** Ids of members that do not answer, and for how long they have not; empty if the caller does not track that. */
     public Map<String, Duration> silentFor() {
         return silentFor;
     }

@@ -49,7 +49,7 @@ public final class GroupKeys {
                 .orElse(0);
     }
 
-    /** The notes of all replicas together: a volume that any of them knows is not forgotten. */
+    /** Merges the notes of all replicas: the result has every volume that any of them lists. */
     public KeyNotes notes() {
         KeyNotes.Builder all = KeyNotes.newBuilder();
         reported.forEach(keys -> all.mergeFrom(keys.getNotes()));

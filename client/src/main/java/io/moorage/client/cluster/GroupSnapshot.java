@@ -85,7 +85,7 @@ public final class GroupSnapshot {
         return Members.ids(members());
     }
 
-    /** Whether the group has one member too few or too many, as while one is replaced. Groups at rest have an odd number. */
+    /** Whether the group has one member too few or too many, as while one is replaced. A stable group has an odd number. */
     public boolean isChangingMembers() {
         return members().size() % 2 == 0;
     }
@@ -250,7 +250,8 @@ public final class GroupSnapshot {
     }
 
     /**
-     * Whether a majority of healthy members remains when any one member stops. True for a group of one, which never has that.
+     * Whether a majority of healthy members remains when any one member stops. Always true for a group of one, so that its node can be
+     * restarted at all.
      */
     public boolean canLoseMember() {
         return leader.isPresent() && (members().size() == 1 || healthyMembers() > majority());

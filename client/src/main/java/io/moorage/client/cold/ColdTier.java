@@ -26,8 +26,9 @@ import org.slf4j.LoggerFactory;
 /**
  * A client's access to the cold stores of its cluster. Thread-safe.
  *
- * <p>A store that hangs must not use up the threads that serve other data. So 16 requests run at a time, 64 more may wait, and a
- * reader gives up a request after 20 s, whatever the timeouts of the SDK are.
+ * <p>While a cold store is down or unreachable, reads of its data fail with UNAVAILABLE (503). A store that hangs must not use up the
+ * threads that serve other data. So 16 requests run at a time, 64 more may wait, and a reader gives up a request after 20 s, whatever the
+ * timeouts of the SDK are.
  */
 public final class ColdTier implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ColdTier.class);

@@ -178,7 +178,7 @@ public interface ControlPlane extends AutoCloseable {
     /** Returns a storage node, also one that was requested and does not run yet. */
     Optional<ManagedNode> node(String name);
 
-    /** What a storage node is kept free of. */
+    /** What the operator keeps off a storage node. */
     enum Maintenance {
         NONE,
         /** New replicas. */
@@ -197,7 +197,7 @@ public interface ControlPlane extends AutoCloseable {
      * Changes the number of storage nodes. Those that are removed are drained first.
      *
      * @param count 1 or more; empty = one more than now
-     * @return the node that comes or goes last, at which the progress shows
+     * @return the last node to be added or removed; its state shows the progress
      * @throws MoorageException UNSAFE if groups need more nodes
      */
     ManagedNode scale(OptionalInt count);

@@ -12,8 +12,9 @@ import java.util.Random;
 import javax.crypto.Mac;
 
 /**
- * Cuts content into chunks where its bytes say so, so that an insertion changes only the chunks around it: FastCDC with normalization
- * level 2 (Xia et al., USENIX ATC 2016). The volume's key decides both the cuts and the hashes, so neither tells what a chunk holds.
+ * Cuts content into chunks at content-defined boundaries, so that an insertion changes only the chunks around it: FastCDC with
+ * normalization level 2 (Xia et al., USENIX ATC 2016). The volume's key decides both the cuts and the hashes, so neither tells what a chunk
+ * holds.
  *
  * <p>Chunks have 128 KiB to 2 MiB, on average about 600 KiB. An entry has a limited number of extents, so they have 1 to 4 MiB after the
  * first GiB of a file. Changing any constant keeps all data readable, but new chunks would match no stored one. Not thread-safe.

@@ -317,7 +317,7 @@ public final class MembershipPlanner {
                 })
                 .min(Comparator.<NodeReport, Boolean>comparing(node -> mustBeRemovedFirst(group, node))
                         .thenComparingLong(node -> membersInZoneOf(node, group))
-                        // The empty replica of the step before would otherwise count against its node.
+                        // The empty replica that the previous step prepared would otherwise count as load of its node.
                         .thenComparing(node -> !isWaiting(group, idOf(node)))
                         .thenComparingInt(node -> node.replicas().size())
                         .thenComparing(NodeReport::address));

@@ -31,13 +31,14 @@ import java.util.Optional;
  *   <li>{@link #relieveBusiestLeader}: load, where numbers are even already.
  * </ol>
  *
- * <p>Only groups whose members are all {@link ReplicaHealth#COMPLETE} change. Like the membership planner this is a
- * pure function of a snapshot, and a move that was begun is recognised by its empty replica and continued.
+ * <p>This class moves replicas. {@code SpaceBalance} moves extents to emptier disks, at the rate of spec.rebalancing.bytesPerSecond. Only
+ * groups whose members are all {@link ReplicaHealth#COMPLETE} change. Like the membership planner this is a pure function of a snapshot,
+ * and a move that was begun is recognised by its empty replica and continued.
  */
 public final class RebalancePlanner {
     /** Smallest difference that a move can reduce. */
     private static final int MIN_DIFFERENCE = 2;
-    /** Difference of free space, in percent of the disks, from which on large replicas are moved first. */
+    /** Smallest difference of free space, in percent of the disks, at which large replicas are moved first. */
     private static final int MIN_SPACE_DIFFERENCE = 10;
     /** A leadership transfer blocks writes until the next leader has the rest of the log: at most this many entries. */
     private static final long MAX_TRANSFER_LAG = ReplicaHealth.UP_TO_DATE.maxLag();

@@ -32,7 +32,7 @@ import java.util.Optional;
  */
 public record VolumeCheck(
         CheckReferencesResponse references, ExtentAudit.Findings extents, long coldExtents, List<String> coldFaults) {
-    /** @param repair whether to mend differences between groups */
+    /** @param repair whether to repair differences between groups */
     public static VolumeCheck run(
             VolumeRef volume,
             GroupCalls calls,

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  */
 public final class RoleChanges {
     private static final SecureRandom RANDOM = new SecureRandom();
-    /** A larger step is not believed. Otherwise one message could use up all epochs, and no promotion would be possible. */
+    /** A larger jump of the epoch is ignored. Otherwise one message could use up all epochs, and no promotion would be possible. */
     private static final long MAX_EPOCH_STEP = 1_000_000;
 
     private RoleChanges() {}
@@ -122,7 +122,7 @@ public final class RoleChanges {
                 Locale.ROOT, "%d-%016x-%016x", state.getEpoch(), state.getBase().getId(), standbyId);
     }
 
-    /** Learns the state of the other site, which may be out of date. Never makes a volume writable. */
+    /** Applies the state that the other site has reported, which may be out of date. Never makes a volume writable. */
     public static ReplicationState observe(ReplicationState own, ReplicationState peer) {
         if (own.getLineage() == 0 || own.getLineage() != peer.getLineage() || own.getCopyId() == peer.getCopyId()) {
             return own;

@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * Joins the extents of files that grow by small appends. Each append adds an extent, every later one writes the list of all of them
  * anew, and an entry has at most {@link StoreLimits#MAX_EXTENTS}.
  *
- * <p>A file is looked at each time it has grown by 8 MiB, in the background. What fails, or does not fit into the queue, is made up for
- * the next time. Thread-safe.
+ * <p>A file is looked at each time it has grown by 8 MiB, in the background. A join that fails, or does not fit into the queue, is repeated
+ * at the next check. Thread-safe.
  */
 public final class ExtentJoiner implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ExtentJoiner.class);

@@ -24,7 +24,7 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Kubernetes' REST API, by HTTPS on 127.0.0.1. Whoever has the token of its {@link ServerIdentity} may do everything. */
+/** Kubernetes' REST API, by HTTPS on 127.0.0.1. A client with the token of its {@link ServerIdentity} may do everything. */
 public final class KubernetesServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KubernetesServer.class);
     private static final int MAX_THREADS = 32;

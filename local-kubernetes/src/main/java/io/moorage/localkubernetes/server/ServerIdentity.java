@@ -37,13 +37,13 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
  * Certificate of the API server, and the bearer token of its clients. Both are created at the first start and kept in
- * two files, so that clients can go on after a restart. The CA signs this one certificate; its key is never stored.
+ * two files, so that clients keep working after a restart. The CA signs this one certificate; its key is never stored.
  */
 public final class ServerIdentity {
     private static final String KEYS = "tls.p12";
     private static final String TOKEN = "token";
     private static final String ALIAS = "server";
-    /** Of the key store. It protects nothing: file permissions do. */
+    /** Password of the key store. It is no secret: file permissions protect the key. */
     private static final char[] PASSWORD = "moorage".toCharArray();
 
     private static final String SIGNATURE = "SHA256withECDSA";

@@ -26,7 +26,7 @@ final class BackupMetrics {
     private final MultiGauge overdue;
     private final MultiGauge degraded;
 
-    /** @param overdueSince when the first backups were due that are not complete; empty if all are */
+    /** @param overdueSince due time of the oldest incomplete run; empty if all runs are complete */
     private record ScheduleState(ScheduledBackupStatus status, Optional<Instant> overdueSince) {}
 
     BackupMetrics(MeterRegistry registry, InstantSource clock) {
@@ -42,7 +42,7 @@ final class BackupMetrics {
                 .register(registry);
     }
 
-    /** @param overdueSince when the first backups were due that are not complete; empty if all are */
+    /** @param overdueSince due time of the oldest incomplete run; empty if all runs are complete */
     synchronized void update(ScheduledBackup schedule, ScheduledBackupStatus status, Optional<Instant> overdueSince) {
         ScheduleState state = new ScheduleState(status, overdueSince);
         if (!state.equals(schedules.put(ResourceID.fromResource(schedule), state))) {

@@ -42,7 +42,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * Reconciles Backups: copies the volume in the background, and reports how far that is. A failed copy is tried again until the deadline
+ * Reconciles Backups: copies the volume in the background, and reports the progress. A failed copy is tried again until the deadline
  * has passed. Thread-safe.
  */
 @ControllerConfiguration(

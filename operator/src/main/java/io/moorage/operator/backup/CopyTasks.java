@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Copies volumes to and from repositories in the background, two at a time; others wait. What an operator does not finish, the next one
- * begins again, and finds what was copied. Thread-safe.
+ * Copies volumes to and from repositories in the background, two at a time; others wait. A backup or restore resumes when the operator
+ * restarts: it skips the data that is already copied. Thread-safe.
  */
 public final class CopyTasks implements AutoCloseable {
     private static final int THREADS = 2;
@@ -27,7 +27,7 @@ public final class CopyTasks implements AutoCloseable {
     /** By the UID of the resource that asks for it. */
     private final Map<String, CopyTask> tasks = new ConcurrentHashMap<>();
 
-    /** What to do. */
+    /** The work of one copy. */
     interface Copy {
         /** @param onProgress takes a clause that says how far the copy is */
         void run(Consumer<String> onProgress) throws Exception;

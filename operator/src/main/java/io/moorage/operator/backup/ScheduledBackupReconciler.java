@@ -143,7 +143,7 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
         }
         Optional<Instant> next = Optional.empty();
         if (!Boolean.TRUE.equals(schedule.getSpec().suspend())) {
-            // A schedule that is new or was suspended does not make up for earlier times.
+            // A schedule that is new or was suspended does not catch up on missed runs.
             Instant since = status.nextScheduleTime() == null
                     ? now
                     : Instant.parse(status.nextScheduleTime()).minusSeconds(1);

@@ -87,7 +87,7 @@ final class ClusterInformers {
                         .withName(type.getSimpleName())
                         .withLabelSelector(
                                 type == Secret.class
-                                        // Not those of StorageUsers.
+                                        // Only the Secrets with certificates, not those of StorageUsers.
                                         ? Names.CLUSTER_LABEL + "," + Names.COMPONENT_LABEL + "=" + Names.CERTIFICATES
                                         : Names.CLUSTER_LABEL)
                         .withNamespacesInheritedFromController()

@@ -17,7 +17,7 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
- * The statuses of all StorageClusters as metrics, from which alerts and the dashboard say whether a cluster is well. The
+ * The statuses of all StorageClusters as metrics, for the alerts and the dashboard. The
  * labels {@code namespace}, {@code moorage_io_cluster} and {@code pod} have the same values as those of the storage nodes'
  * own metrics. Thread-safe.
  */

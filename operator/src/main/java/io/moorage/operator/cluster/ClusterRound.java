@@ -33,7 +33,7 @@ import java.util.Set;
  */
 final class ClusterRound {
     final StorageCluster cluster;
-    /** Null if there are no certificates: then nobody can call the storage nodes. */
+    /** Null if there are no certificates: then the operator cannot call the storage nodes. */
     final TlsStatus tls;
 
     final ClusterSnapshot snapshot;
@@ -59,7 +59,7 @@ final class ClusterRound {
 
     Optional<RollingUpdate> update = Optional.empty();
     UpdateTurn turn;
-    /** Whether pods stay as they are, although the spec or the operator's release demands others. */
+    /** Whether pods stay as they are, although the spec or the operator's release has changed their template. */
     boolean updateWaits;
     /** Whether a Kubernetes object was created or changed in this round. */
     boolean objectsChanged;
@@ -115,10 +115,10 @@ final class ClusterRound {
                         .isPresent());
     }
 
-    /** Those that the cluster should have, those that it has, and those that it had. */
+    /** Considers the planned groups, the existing ones, and the ones in the last status. */
     private Set<GroupId> groups() {
         Set<GroupId> groups = new LinkedHashSet<>();
-        // The group of a single volume counts only when it exists. It may never: the volume may ask for too many
+        // The group of a single volume counts only when it exists. It is never created if the volume asks for too many
         // replicas.
         plan.desired().stream().filter(group -> !group.dedicated()).forEach(group -> groups.add(group.id()));
         snapshot.groups().stream()

@@ -181,7 +181,7 @@ final class ClusterStatusAssembler {
         return statuses;
     }
 
-    /** The operator cannot call such a node. That must not count as silence, after which a node is replaced. */
+    /** The operator cannot call such a node. That time must not count towards spec.selfHealing.replaceAfter. */
     private boolean lacksCertificate(String name) {
         return pods.stream()
                 .anyMatch(pod -> pod.getMetadata().getName().equals(name) && RollingUpdate.lacksCertificate(pod));

@@ -55,7 +55,7 @@ final class ClusterWorkloads {
                 round.nodeCount.replicas(),
                 MachineDrains.evictions(round.cluster, round.snapshot, round.draining, round.canLoseNode()),
                 environment.platform(),
-                // Not the names in their specs: those may be of Secrets that do not belong to a user.
+                // Only Secrets that the operator wrote: a spec could name any Secret of the namespace.
                 Stream.concat(
                                 informers.get(round.cluster, StorageUser.class).stream()
                                         .flatMap(user -> Names.writtenSecret(user).stream()),
@@ -151,7 +151,7 @@ final class ClusterWorkloads {
 
     /**
      * Whether all pods have the template that is in Kubernetes, and all groups are at full strength. A template that
-     * Kubernetes rejects counts as updated: it harms nobody, so other clusters need not wait until it is corrected.
+     * Kubernetes rejects counts as updated: no pod runs it, so other clusters need not wait until it is corrected.
      */
     boolean isUpdated(ClusterRound round) {
         return !round.objectsChanged
@@ -162,7 +162,7 @@ final class ClusterWorkloads {
                 && informers.get(round.cluster, Deployment.class).stream().anyMatch(UpdateTurn::isRolledOut);
     }
 
-    /** Frees the memory of a deleted cluster. */
+    /** Drops what is cached for a deleted cluster. */
     void forget(StorageCluster cluster) {
         resources.forget(cluster);
     }

@@ -35,7 +35,8 @@ final class DiskGrowth {
     private DiskGrowth() {}
 
     /**
-     * Makes the next step. A failure is only an event: as a problem of the round it would also stop the {@link NodeAutoscaler}.
+     * Enlarges the claims if needed. A failure is reported only as an event, because a problem in the status would also stop the
+     * {@link NodeAutoscaler}.
      *
      * @param allClaims of the cluster, including those of removed nodes
      * @return whether disks are growing

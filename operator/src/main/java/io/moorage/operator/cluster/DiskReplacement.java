@@ -28,7 +28,7 @@ record DiskReplacement(PersistentVolumeClaim claim, Pod pod, String message) {
     private static final Duration STOP_TIMEOUT = Duration.ofMinutes(5);
 
     /**
-     * @param cluster with the status of the round before
+     * @param cluster with the status of the previous round
      * @param isSafe whether every group has a healthy majority
      * @param pods of the storage nodes
      */
@@ -73,7 +73,7 @@ record DiskReplacement(PersistentVolumeClaim claim, Pod pod, String message) {
                 .filter(each -> each.getMetadata().getName().equals(node.name()))
                 .filter(each -> cannotStart(each, now))
                 .findFirst();
-        // A claim that is younger than the silence is the replacement.
+        // A claim that was created after the node stopped answering is already the replacement.
         Optional<PersistentVolumeClaim> claim = claims.stream()
                 .filter(each -> each.getMetadata().getName().equals(Names.claim(node.name())))
                 .filter(each -> Instant.parse(each.getMetadata().getCreationTimestamp())

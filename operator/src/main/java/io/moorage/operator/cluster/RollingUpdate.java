@@ -20,16 +20,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Decides which storage nodes restart after the pod template has changed.
+ * The rolling update of storage nodes: decides which ones restart after an upgrade or another change of the pod template.
  *
  * <p>One node restarts at a time, the highest ordinal first. A stopping node transfers its leaderships before it stops.
  * The next node follows when all pods run and every group is at full strength again. Two kinds of pods restart earlier,
- * because they have nothing to lose and the change may be what mends them: those that are not ready and whose node does
+ * because they have nothing to lose and the change may repair them: those that are not ready and whose node does
  * not answer, and those whose groups have all been without a leader for more than a minute.
  *
- * <p>Nodes of versions before TLS have no certificate, and cannot talk to nodes that have one. One after the other, they
- * would split every group, and the update would wait for ever. They restart all at once, whatever the state of the
- * groups.
+ * <p>Nodes of versions before TLS have no certificate, and cannot talk to nodes that have one. Restarting them one at a time would split
+ * every group, and the update would never end. So they restart all at once, whatever the state of the groups.
  *
  * @param restart the pods to delete now
  * @param status of the update; empty if none is under way
@@ -107,7 +106,7 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
         if (restarting.isPresent()) {
             return waitFor(cluster, updated, restarting.get(), now);
         }
-        // A pod that does not run has nothing to lose, and this change may be what mends it.
+        // A pod that does not run has nothing to lose, and this change may repair it.
         Optional<Pod> broken = outdated.stream()
                 .filter(pod -> !Readiness.isPodReady(pod)
                         && !health.answering().contains(pod.getMetadata().getName()))

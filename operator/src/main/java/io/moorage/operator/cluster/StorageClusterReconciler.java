@@ -77,7 +77,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link KeyTasks} unlocks and locks encrypted groups, and changes their keys.
  *   <li>{@link RollingUpdate} deletes at most one outdated pod, and only while all groups are at full strength. Nodes of
  *       versions before TLS restart all at once.
- *   <li>{@link ExtentTasks} keeps the extents that groups store for each other in order, and moves some to emptier disks.
+ *   <li>{@link ExtentTasks} frees and audits the extents that groups store for each other, and moves some to emptier disks.
  *   <li>{@link ColdTierTasks} moves extents to cold stores and back.
  *   <li>{@link DiskReplacement} gives up a disk whose machine was lost or drained.
  *   <li>{@link DeletedVolumes} deletes data whose Volume or Snapshot was deleted.
@@ -103,7 +103,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
      * @param image of clusters whose spec names none
      */
     public record OperatorEnvironment(String image, Platform platform) {
-        /** Changes with everything that makes the operator update pods without a change of their StorageCluster. */
+        /** Identifies the operator's version and default image. When it changes, pods are updated although their spec is the same. */
         String release() {
             return BuildVersion.CURRENT + " with " + image;
         }
@@ -170,7 +170,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         }
         CustomResources.removeFormerFinalizers(cluster, context);
         if (cluster.isMarkedForDeletion()) {
-            // Kubernetes deletes its objects first, which must not be created again.
+            // Kubernetes deletes the cluster's objects before the cluster; they must not be created again.
             return UpdateControl.noUpdate();
         }
         Instant now = clock.instant();
@@ -223,7 +223,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 .rescheduleAfter(next);
     }
 
-    /** Also for a paused cluster, which would otherwise fail when its certificates expire. */
+    /** Runs for a paused cluster too, which would otherwise fail when its certificates expire. */
     private CertificateRound reconcileCertificates(
             StorageCluster cluster, List<Pod> pods, Context<StorageCluster> context, Instant now) {
         try {
@@ -246,7 +246,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
             return;
         }
         if (round.hasNodesWithoutCertificate()) {
-            // They are healthy, but they cannot be called: nothing may be healed.
+            // These nodes are healthy but cannot be called, so their replicas must not be replaced.
             workloads.rollOut(round, context.getClient());
             round.update
                     .flatMap(RollingUpdate::status)

@@ -24,20 +24,20 @@ import java.util.stream.Stream;
  * Whether the pods of a cluster may be updated now.
  *
  * <p>Two things hold updates back: the windows in spec.updateStrategy, and a new release of the operator, which updates
- * one cluster after the other. A cluster whose turn it is first writes this to its status ({@code updatingTo}), and
+ * one cluster after the other. The cluster that has the turn first records it in its status ({@code updatingTo}), and
  * starts in the next round. The others wait until it writes that it has finished ({@code release}). So they wait for ever
- * if it does not recover, and a new leader of the operator continues where the last one ended. Edits of a spec do not
+ * if it does not recover, and a new leader of the operator continues where the previous one stopped. Edits of a spec do not
  * wait for other clusters, because one team's mistake must not stop another team.
  *
- * <p>A cluster needs no turn if it is not Ready, or if the update to the former release has damaged it: the update may be
- * what mends it. It only waits while another cluster that has the turn is not whole, because the release may be the cause.
+ * <p>A cluster needs no turn if it is not Ready, or if the update to the former release has damaged it: the update may repair it. It waits
+ * only while the cluster that has the turn is Degraded, because the new release may be the cause.
  *
  * @param waitsFor why no healthy pod may restart for an update; empty if it may
  * @param release for the status: with which release all pods were last updated; may be null
  * @param updatingTo for the status: the release to which the cluster is being updated; null if there is none
  */
 record UpdateTurn(Optional<String> waitsFor, String release, String updatingTo) {
-    /** Clusters that lack replicas come last: their update has to wait until they are whole, and would hold up others. */
+    /** Clusters that lack replicas come last: their update has to wait until they are at full strength, and would hold up others. */
     private static final Comparator<StorageCluster> ORDER = Comparator.comparing(
                     (StorageCluster cluster) -> !isUndegraded(cluster))
             .thenComparing(cluster -> cluster.getMetadata().getNamespace())
@@ -140,12 +140,12 @@ record UpdateTurn(Optional<String> waitsFor, String release, String updatingTo) 
         return !isReady(cluster) || isDamagedByUpdate;
     }
 
-    /** What keeps a cluster from finishing its update, for those that wait for it. */
+    /** What keeps a cluster from finishing its update, for the messages of the clusters that wait for it. */
     private static String problem(StorageCluster cluster) {
         return StatusConditions.find(cluster.getStatus().conditions(), Moorage.PROGRESSING)
                 .filter(progressing -> progressing.getReason().equals(ClusterConditions.UPDATE_STUCK))
                 .map(progressing -> ", but stuck: " + progressing.getMessage()
-                        + ". To go on without it, set its spec.updateStrategy.type to OnDelete")
+                        + ". To continue without it, set its spec.updateStrategy.type to OnDelete")
                 .orElse("");
     }
 

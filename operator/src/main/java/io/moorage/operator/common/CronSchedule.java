@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  * A schedule as in crontab(5), with five fields or a macro such as @daily, in a time zone. Immutable.
  *
  * <p>Daylight saving time is handled as in cron(8). If the schedule names its hours, a time that is skipped is due when the clock jumps,
- * and a time that repeats is due only the first time. The library cron-utils would omit the one and repeat the other, so it gets wall
- * clock times without a zone.
+ * and a time that repeats is due only the first time. The library cron-utils would omit the skipped time and run the repeated one twice, so
+ * it gets wall clock times without a zone.
  */
 public final class CronSchedule {
     private static final Map<String, String> MACROS = Map.of(

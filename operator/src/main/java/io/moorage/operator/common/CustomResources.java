@@ -93,7 +93,7 @@ public final class CustomResources {
         return empty;
     }
 
-    /** Whether a volume is encrypted, or is to be. A clone is without saying so in its spec. */
+    /** Whether a volume is encrypted, or is to be. A clone of an encrypted volume is encrypted although its spec has no such field. */
     public static boolean isEncrypted(Volume volume) {
         return volume.getSpec().encryption() != null
                 || volume.getStatus() != null && volume.getStatus().keyGeneration() != null;

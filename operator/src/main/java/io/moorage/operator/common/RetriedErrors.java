@@ -6,10 +6,10 @@ import java.util.List;
 
 /**
  * Turns an {@link Error} that a reconciler throws into an exception, so that Java Operator SDK logs it and retries. The SDK
- * catches exceptions only: after an error, such as a LinkageError or a StackOverflowError, it takes the resource for
- * being reconciled until the operator restarts (docs/upstream/operator-sdk-errors-end-reconciling.md).
+ * catches exceptions only: after an error, such as a LinkageError or a StackOverflowError, it considers the resource as still being
+ * reconciled until the operator restarts (docs/upstream/operator-sdk-errors-end-reconciling.md).
  *
- * <p>It is a {@link Metrics}, because the SDK runs every round of every reconciler within their timer.
+ * <p>It is a {@link Metrics}, because the SDK wraps every round of every reconciler in the timer of its Metrics.
  */
 public final class RetriedErrors implements Metrics {
     private final Metrics timer;
@@ -20,7 +20,7 @@ public final class RetriedErrors implements Metrics {
 
     /** Returns metrics that count and time as the given ones do. */
     public static Metrics with(Metrics metrics) {
-        // The first one of the list is the timer.
+        // The SDK uses only the first Metrics of the list as its timer.
         return new AggregatedMetrics(List.of(new RetriedErrors(metrics), metrics));
     }
 

@@ -26,7 +26,7 @@ public final class StoredLabels {
                 .findFirst();
     }
 
-    /** Adds, replaces or removes a label. Keeps the order by name, which the storage nodes ask for. */
+    /** Adds, replaces or removes a label. Keeps the order by name, which the storage nodes require. */
     public static VolumeSpec set(VolumeSpec spec, String name, Optional<String> value) {
         Stream<MetadataItem> others =
                 spec.getLabelsList().stream().filter(label -> !label.getName().equals(name));

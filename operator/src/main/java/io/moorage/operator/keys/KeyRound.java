@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One look at the keys of one group, and the next step. Encrypting, rotating the data key and decrypting are the same change:
+ * Examines the keys of one group, and makes the next step. Encrypting, rotating the data key and decrypting are the same change:
  *
  * <ol>
  *   <li>The new key is added to the ring.

@@ -44,7 +44,7 @@ public final class KeyTasks {
     private static final int MAX_ROUNDS = 8;
 
     /**
-     * What the cluster's reconciler provides.
+     * Inputs and callbacks from the cluster's reconciler.
      *
      * @param volumes the cluster's Volumes at the time of the call, by the cache
      * @param isDeleted whether the Kubernetes API confirms that a user has deleted the Volume of a name

@@ -37,7 +37,7 @@ final class VaultKey implements WrappingKey {
 
     private String trustedPem = "";
 
-    /** Kept, because connections are reused only with the same factory. */
+    /** Cached, because the JDK reuses connections only with the same socket factory. */
     private SSLSocketFactory sockets = HttpsURLConnection.getDefaultSSLSocketFactory();
 
     private record Reply(int status, JsonNode body) {}

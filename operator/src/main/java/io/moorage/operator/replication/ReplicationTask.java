@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The background work for one volume, in two loops. One sends, and may wait for the other site for minutes. The other rolls back and
- * measures the lag, which must both work while the link is down. Thread-safe.
+ * measures the replication lag, which must both work while the link is down. Thread-safe.
  */
 final class ReplicationTask implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationTask.class);
@@ -50,7 +50,7 @@ final class ReplicationTask implements AutoCloseable {
     private static final Duration BUCKET_INTERVAL = Duration.ofSeconds(10);
 
     private static final Duration MAX_BACK_OFF = Duration.ofSeconds(10);
-    /** The pause after a measurement is so many times its duration, which bounds the load of a large backlog. */
+    /** The pause after a measurement is its duration times this factor, which bounds the load of a large backlog. */
     private static final int MEASURING_PAUSE = 5;
     /** A task sends only when its predecessor has stopped, because a bucket does not refuse late writes. */
     private static final Cache<VolumeRef, ReentrantLock> SENDING =
@@ -220,7 +220,7 @@ final class ReplicationTask implements AutoCloseable {
         return sender.send(target, assignment.target.allowMassDeletion());
     }
 
-    /** Each round begins with a greeting, so no data is sent after this has failed. */
+    /** Each round begins with greet(), so no data is sent if this check fails. */
     private StandbyTarget.Transport checkingEncryption(StandbyTarget.Transport transport) {
         return (request, body) -> {
             StandbyResponse response = transport.call(request, body);
@@ -236,7 +236,7 @@ final class ReplicationTask implements AutoCloseable {
                 + Moorage.ALLOW_UNENCRYPTED_COPY + "=true");
     }
 
-    /** Returns null if all is well. */
+    /** Returns the problem that an outcome stands for; null if there is none. */
     private static Explanation explain(SendResult result) {
         return switch (result) {
             case DONE, MORE -> null;

@@ -35,7 +35,7 @@ import java.util.function.Function;
 
 /** The part of a Volume's reconciliation that concerns its second site. Thread-safe, with one caller for each Volume at a time. */
 public final class VolumeSites implements AutoCloseable {
-    /** Volumes that send to one site at a time. Each site has its own threads, so that a dead one delays no other. */
+    /** Most volumes that send to one site at the same time. Each site has its own threads, so that a dead one delays no other. */
     private static final int THREADS = 4;
 
     private static final Duration SETTLED_INTERVAL = Duration.ofSeconds(5);

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * The background work of the cold tier, and status.coldStores. A pass gives each volume of a cluster a turn of {@link VolumeTiering}, deletes
  * released objects, and counts what each store has.
  *
- * <p>The status is the memory of where data is: a store that was removed from the spec stays there until a pass over all groups has found
+ * <p>The status records where data is: a store that was removed from the spec stays there until a pass over all groups has found
  * nothing in it. Thread-safe, with one pass for each cluster at a time.
  */
 public final class ColdTierTasks {
@@ -171,7 +171,7 @@ public final class ColdTierTasks {
         }
     }
 
-    /** Frees the memory of a deleted cluster. Its objects stay, as its disks do. */
+    /** Drops what is cached for a deleted cluster. Its objects stay, as its disks do. */
     public void forget(StorageCluster cluster) {
         State state = states.remove(cluster.getMetadata().getUid());
         if (state != null) {

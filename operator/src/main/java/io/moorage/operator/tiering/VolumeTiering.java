@@ -30,8 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cold tier's work on one volume, in turns of a minute, so that other volumes need not wait. A cycle goes through all extents once and
- * may take many turns. All of it may be interrupted and repeated. Not thread-safe.
+ * Offloads the extents of one volume to its cold store, and recalls them; {@code TierPlan} on the storage node says which. Works in turns
+ * of a minute, so that other volumes need not wait. A cycle goes through all extents once and may take many turns. All of it may be
+ * interrupted and repeated. Not thread-safe.
  */
 final class VolumeTiering {
     private static final Logger LOG = LoggerFactory.getLogger(VolumeTiering.class);
@@ -39,7 +40,7 @@ final class VolumeTiering {
     private static final Duration CYCLE_PAUSE = Duration.ofSeconds(30);
     private static final Duration AUDIT_INTERVAL = Duration.ofDays(1);
 
-    /** Plans read all entries. They take at most one part in so many of a leader's time. */
+    /** Plans read all entries. The time from one to the next is their duration times this factor, to spare the leader. */
     private static final int PLAN_SHARE = 20;
 
     /** A turn skips so many extents that cannot be moved, before it ends. */
@@ -149,7 +150,7 @@ final class VolumeTiering {
             noteFailure(store, e);
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_DISK_FULL) {
-                // Offloads are needed all the more.
+                // The disks are too full for a recall, so offloads must continue.
                 mayRecall = false;
                 noteFailure(store, e);
             } else {

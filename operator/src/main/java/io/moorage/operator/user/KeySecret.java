@@ -74,7 +74,7 @@ record KeySecret(
             return new AccessKeyPair(id.toString(), Base64.getEncoder().encodeToString(secret));
         }
 
-        /** Hash that shows whether somebody changed the keys, without revealing them. */
+        /** Hash that shows whether the keys were changed, without revealing them. */
         String fingerprint() {
             return HexFormat.of().formatHex(Hashes.sha256(id + ":" + secret));
         }
@@ -112,7 +112,7 @@ record KeySecret(
      * The Secret to apply.
      *
      * @param endpoint URL of S3, for the user's clients
-     * @param trusted CA certificates by which clients recognize the API servers; empty if every computer knows them
+     * @param trusted CA certificates by which clients recognize the API servers; empty if a public CA has issued their certificate
      */
     Secret toSecret(StorageUser user, String endpoint, String trusted) {
         Map<String, String> data = new TreeMap<>();

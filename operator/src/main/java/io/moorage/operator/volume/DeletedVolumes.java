@@ -156,7 +156,7 @@ public final class DeletedVolumes {
         return round.isConfirmed() && !round.exists(volume);
     }
 
-    /** Frees the memory of a deleted cluster. */
+    /** Drops what is cached for a deleted cluster. */
     public void forget(StorageCluster cluster) {
         comparisons.remove(cluster.getMetadata().getUid());
     }

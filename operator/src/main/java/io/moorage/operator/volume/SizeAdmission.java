@@ -65,7 +65,7 @@ final class SizeAdmission {
                 Math.min(remembered, PromisedSpace.bytes(volume.getSpec().size())));
     }
 
-    /** Frees the memory of a deleted Volume. */
+    /** Drops what is cached for a deleted Volume. */
     synchronized void forget(Volume volume) {
         grantedBytesByUid.remove(volume.getMetadata().getUid());
     }

@@ -53,8 +53,8 @@ public final class VolumeCatalogs implements AutoCloseable {
     }
 
     /**
-     * Held for writing while it is decided that a volume on the storage nodes has no Volume and it is deleted; for reading while
-     * one is found or created for a Volume. So no Volume adopts data that is being deleted.
+     * The write lock is held while a stored volume without a Volume is checked and deleted. The read lock is held while a stored volume is
+     * found or created for a Volume. So no Volume adopts data that is being deleted.
      */
     ReadWriteLock deletions() {
         return deletions;
@@ -108,7 +108,7 @@ public final class VolumeCatalogs implements AutoCloseable {
         cached(cluster).invalidatedAt = clock.instant();
     }
 
-    /** Frees the memory of a deleted cluster. */
+    /** Drops what is cached for a deleted cluster. */
     public void forget(HasMetadata cluster) {
         catalogs.remove(ResourceID.fromResource(cluster));
     }

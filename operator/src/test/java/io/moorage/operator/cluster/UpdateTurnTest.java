@@ -129,7 +129,7 @@ class UpdateTurnTest {
     }
 
     @Test
-    void nextReleaseMendsDamagedClusterAtOnce() {
+    void nextReleaseRepairsDamagedClusterAtOnce() {
         write(c, new UpdateTurn(Optional.empty(), "old", "bad"));
         damage(c);
         assertThat(decide(c)).isEqualTo(new UpdateTurn(Optional.empty(), "new", null));

@@ -11,8 +11,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a process is in its storage cluster. A certificate says it in its only SPIFFE ID, a subject alternative name of
- * type URI such as {@code spiffe://main.default/node} (github.com/spiffe/spiffe, standards/X509-SVID.md).
+ * The role of a process in its storage cluster. A client or server certificate states it in its only SPIFFE ID, a subject alternative name
+ * of type URI such as {@code spiffe://main.default/node} (github.com/spiffe/spiffe, standards/X509-SVID.md).
  */
 public enum PeerRole {
     /** A storage node. */

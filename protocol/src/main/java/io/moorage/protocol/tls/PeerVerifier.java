@@ -20,7 +20,7 @@ final class PeerVerifier extends X509ExtendedTrustManager {
     private static final Logger LOG = LoggerFactory.getLogger(PeerVerifier.class);
     /** Refused peers try again about every second: the log has each problem once in this time. */
     private static final Duration LOG_INTERVAL = Duration.ofMinutes(10);
-    /** Different problems in that time. Strangers can make up as many as they like. */
+    /** Most distinct problems that are logged in that time. Untrusted peers can cause any number of them. */
     private static final int MAX_LOGGED = 50;
 
     private static final Set<String> LOGGED = new HashSet<>();
@@ -114,7 +114,7 @@ final class PeerVerifier extends X509ExtendedTrustManager {
                 + ", valid from " + certificate.getNotBefore().toInstant() + " until "
                 + certificate.getNotAfter().toInstant();
         if (isNew(problem)) {
-            // Strangers choose the names in their certificates.
+            // The names in the certificate of an untrusted peer may contain anything.
             LOG.warn("{}", problem.replaceAll("\\p{Cntrl}", "?"));
         }
     }

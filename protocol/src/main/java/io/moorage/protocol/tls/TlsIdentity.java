@@ -51,8 +51,8 @@ import org.slf4j.LoggerFactory;
  * as they are. Files that cannot be used, such as a new certificate whose key is not written yet, leave the previous
  * state in force. Thread-safe.
  *
- * <p>The managers are grpc-java's, but reading the files is not: grpc-java accepts a certificate and a key that do not
- * belong together, and polls once a minute at most.
+ * <p>The key and trust managers are grpc-java's, but this class reloads the files itself: grpc-java accepts a certificate and a key that do
+ * not belong together, and polls once a minute at most.
  */
 public final class TlsIdentity implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsIdentity.class);

@@ -34,7 +34,7 @@ public final class DiskSpace {
     private final NodeConfig.Storage limits;
     private final AtomicLong free = new AtomicLong(Long.MAX_VALUE);
     private final AtomicLong capacity = new AtomicLong();
-    /** Bytes that writes under way will still take. */
+    /** Bytes that are reserved for running writes. */
     private final AtomicLong promised = new AtomicLong();
 
     private volatile boolean full;

@@ -84,7 +84,7 @@ public final class NodeKeys {
         }
     }
 
-    /** There is a copy, because one bad sector would otherwise cost a volume with one replica. */
+    /** The file is stored twice, because one bad sector would otherwise destroy a volume with one replica. */
     private List<Path> files(UUID group) {
         return Stream.of("keys", "keys.copy")
                 .map(directories.apply(group)::resolve)

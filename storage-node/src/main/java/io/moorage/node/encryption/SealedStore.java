@@ -42,7 +42,7 @@ public final class SealedStore extends ForwardingStore {
         return id == null ? DataKey.PLAIN : ByteBuffer.wrap(id).getLong();
     }
 
-    /** Returns the decrypted side of a store that is empty or has this key. */
+    /** Wraps a store that is empty or encrypted with this key, so that callers read and write plain records. */
     public static KeyValueStore open(KeyValueStore stored, DataKey key) {
         if (keyId(stored) == DataKey.PLAIN) {
             byte[] id = ByteBuffer.allocate(Long.BYTES).putLong(key.id()).array();

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 
-/** What extent files need beyond the JDK's channels; tests put failures in its place. Implementations are thread-safe. */
+/** What extent files need beyond the JDK's channels; tests inject failures through it. Implementations are thread-safe. */
 @FunctionalInterface
 public interface Disk {
     /** Calls the operating system's fdatasync. */

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * Gives the space of freed extents back to the file system. Each run deletes all files without live extents. Of the others, it
  * punches holes into those with the most garbage, which needs neither copies nor free space.
  *
- * <p>Where the file system knows no holes, a run rewrites the file with the most garbage, if more than half of it is garbage: it
+ * <p>If the file system cannot punch holes, a run rewrites the file with the most garbage, if more than half of it is garbage: it
  * copies the live extents to the active file, verifying them, and then deletes the file. The file that the index names always has
  * the whole extent: the copy is durable, and the index flushed, before the original is deleted.
  *

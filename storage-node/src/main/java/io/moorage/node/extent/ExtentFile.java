@@ -41,7 +41,7 @@ final class ExtentFile {
     private boolean sealed;
 
     private boolean syncing;
-    /** Completes with the sync after the running one; null if nobody waits for it. */
+    /** Completes with the sync after the running one; null if no writer waits for it. */
     private CompletableFuture<Void> nextSync;
 
     /** Only used by the running sync. */

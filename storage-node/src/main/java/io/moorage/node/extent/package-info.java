@@ -38,7 +38,7 @@
  * last reference was removed, because readers may still use it, or {@code extents.orphan-grace} (24 h) after its creation if it
  * never had one, because its upload may still be running. Freeing only removes it from the index. {@code ExtentCompaction} then
  * deletes files without live extents, and punches a hole into the others for each freed extent, which leaves its header.
- * Where the file system knows no holes, it copies the live extents out of files that are mostly garbage.
+ * If the file system cannot punch holes, it copies the live extents out of files that are mostly garbage.
  *
  * <h2>Threads and locks</h2>
  *

@@ -21,7 +21,7 @@ public final class RocksResources implements AutoCloseable {
     }
 
     /**
-     * Least size of a shard of the block cache. A block that is larger than its shard is never cached; by default a cache of 64 MiB has
+     * Minimum size of a shard of the block cache. A block that is larger than its shard is never cached; by default a cache of 64 MiB has
      * shards of 1 MiB, and the filter of a file with a million keys has 1.2 MiB.
      */
     private static final long MIN_SHARD_BYTES = 16 << 20;

@@ -20,9 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Scrubs this node: reads all of its replicas, one after another in the order of their group ids, on one thread of low priority and at a
- * bounded rate. Corrupt extents are repaired from other members, and a replica with a corrupt state is rebuilt. One scrub runs
- * at a time, and continues after a restart. Thread-safe: the monitor of this object guards {@link #progress}.
+ * Scrubs this node when the operator asks for it. There is no scrub interval unless spec.selfHealing.scrubSchedule sets one. A scrub reads
+ * all of its replicas, one after another in the order of their group ids, on one thread of low priority and at a bounded rate. Corrupt
+ * extents are repaired from other members, and a replica with a corrupt state is rebuilt. One scrub runs at a time, and continues after a
+ * restart. Thread-safe: the monitor of this object guards {@link #progress}.
  */
 public final class Scrubber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
@@ -173,7 +174,7 @@ public final class Scrubber implements AutoCloseable {
                 savedNanos = now;
                 save();
             }
-            // Limits the rate. Time lost by a slow read is not made up for.
+            // Limits the rate. A slow read does not allow a faster one later.
             notBeforeNanos = (now - notBeforeNanos > 0 ? now : notBeforeNanos) + (long) (piece.bytes() * nanosPerByte);
             pause(notBeforeNanos - now);
         }

@@ -23,12 +23,12 @@ import java.util.Set;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
-/** Refuses calls of methods that the role in the caller's certificate may not use. TLS has verified the certificate. */
+/** Authorizes gRPC calls by the role in the caller's client certificate, which mutual TLS has verified. */
 public final class CallerRoles implements ServerInterceptor {
     private static final Set<PeerRole> CLIENTS = Set.of(API, OPERATOR);
     private static final Set<PeerRole> NODES = Set.of(NODE);
     private static final Set<PeerRole> KEY_HOLDERS = Set.of(NODE, OPERATOR);
-    /** Roles that may call anything; TLS refuses the others. */
+    /** Roles that may call at least one method; the TLS handshake refuses the others. */
     public static final Set<PeerRole> ALL = Set.of(API, OPERATOR, NODE);
 
     /** By full method name. A method that is not here is refused to everyone. */

@@ -26,7 +26,7 @@ final class ExtentWriteStream implements StreamObserver<WriteExtentRequest> {
     private final ZeroCopyMessages<WriteExtentRequest> requests;
     private final ServerCallStreamObserver<WriteExtentResponse> call;
     private ExtentWriter current;
-    /** Bytes of the current extent that are still promised to it, see {@link DiskSpace#promise}. */
+    /** Disk space that is still reserved for the current extent, see {@link DiskSpace#promise}. */
     private long promised;
 
     private int unacknowledged;
@@ -92,7 +92,7 @@ final class ExtentWriteStream implements StreamObserver<WriteExtentRequest> {
         }
     }
 
-    /** Ends the promise of bytes that are on the disk, or will not come. */
+    /** Releases the reservation for bytes that are on the disk, or will not arrive. */
     private synchronized void settle(long bytes) {
         long settled = Math.min(bytes, promised);
         promised -= settled;

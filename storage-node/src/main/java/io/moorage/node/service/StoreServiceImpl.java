@@ -111,7 +111,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                         .getHomeGroupId()
                         .equals(request.getGroupId())
                 && raft.encrypted().keys().contains(group)) {
-            // They would be lost with the key of this group.
+            // Extents of other volumes would be lost if the key of this group were deleted.
             throw CallException.refused(
                     ErrorCode.ERROR_CODE_UNAVAILABLE,
                     "it is encrypted now, and stores nothing for other volumes; repeat the upload");

@@ -16,9 +16,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The store's part in the replication between two sites: it keeps a volume's {@link ReplicationState}, pins its checkpoints, and
- * enforces its fencing token. The token is checked when a command is applied. So a write is either before a demotion in the log, and
- * in the last checkpoint, or it is refused, whichever API it came from.
+ * Fences a former primary and a standby against writes. This is the store's part in the replication between two sites: it keeps a volume's
+ * {@link ReplicationState}, pins its checkpoints, and enforces its fencing token. The token is checked when a command is applied. So a
+ * write is either before a demotion in the log, and in the last checkpoint, or it is refused, whichever API it came from.
  */
 final class ReplicationOperations {
     private ReplicationOperations() {}

@@ -234,7 +234,8 @@ public final class SignatureV4Verifier {
                 .first("X-Amz-Content-Sha256")
                 .or(() -> head.headers().first(CONTENT_SHA256))
                 .orElse(Payload.UNSIGNED_HEADER);
-        // Who presigns a URL seldom knows the body: most sign UNSIGNED-PAYLOAD, whatever header the uploader sends.
+        // A client that presigns a URL seldom knows the body: most sign UNSIGNED-PAYLOAD, whatever header the uploader
+        // sends.
         Set<String> signedPayloads = new LinkedHashSet<>(List.of(contentSha256, Payload.UNSIGNED_HEADER));
         return verify(head, claim, Payload.Kind.parse(contentSha256), contentSha256, signedPayloads);
     }

@@ -1,5 +1,5 @@
 /**
- * Who sent a request, and what policies let them do. {@link io.moorage.api.s3.auth.SignatureV4Verifier} turns a
+ * Signatures and policies of S3. {@link io.moorage.api.s3.auth.SignatureV4Verifier} turns a
  * signature into a caller; {@link io.moorage.api.s3.auth.BucketPolicy} and {@link io.moorage.api.s3.auth.PostPolicy}
  * decide on what the caller asks for. This package knows neither buckets nor grants: {@link
  * io.moorage.api.s3.bucket.Authorization} combines them with policies.

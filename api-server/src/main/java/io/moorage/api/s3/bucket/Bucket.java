@@ -49,12 +49,12 @@ public final class Bucket {
         this.options = options;
     }
 
-    /** The same bucket for a request that says how to call the cluster. */
+    /** Returns this bucket with the consistency and deadline of a request. */
     public Bucket with(CallOptions requested) {
         return requested.equals(options) ? this : new Bucket(volume, volumes, requested);
     }
 
-    /** How to call the cluster. */
+    /** Consistency and deadline of calls to the storage nodes. */
     public CallOptions options() {
         return options;
     }
@@ -67,7 +67,7 @@ public final class Bucket {
         return volume.created();
     }
 
-    /** Changes with the settings. */
+    /** The version of the Volume resource; it changes whenever a setting does. */
     String resourceVersion() {
         return volume.resourceVersion();
     }

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the {@link FormerBuckets} volumes after an upgrade. It creates a Volume for each; the operator moves the objects there; then the
- * former record is deleted.
+ * Turns the {@link FormerBuckets} into volumes after an upgrade. It creates a Volume for each; the operator moves the objects there; then
+ * the former record is deleted.
  *
  * <p>Every API server runs this without coordination. That is safe, because all choose the same names, and Kubernetes creates a
  * resource only once.

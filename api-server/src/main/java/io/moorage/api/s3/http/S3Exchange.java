@@ -39,7 +39,7 @@ public final class S3Exchange {
     }
 
     /**
-     * The same request with what its form says (PostObject).
+     * Returns this request with the key and headers that its form specifies (PostObject).
      *
      * @param fields those that mean the same as a header; real headers of their kind have no meaning here
      */
@@ -72,7 +72,7 @@ public final class S3Exchange {
         return inner;
     }
 
-    /** The request as all front ends know it. */
+    /** The parts of the request that all front ends share. */
     public HttpExchange http() {
         return http;
     }

@@ -19,7 +19,7 @@ import java.util.Optional;
  * next midnight UTC. A day can be configured to be shorter, to watch rules at work. Pure and thread-safe.
  */
 public final class LifecycleEvaluation {
-    /** Takes 31 February for the last day of the month, because Kubernetes may accept it. */
+    /** Reads a date such as 31 February as the last day of its month, because Kubernetes may accept such dates. */
     private static final DateTimeFormatter DATE =
             DateTimeFormatter.ISO_LOCAL_DATE.withResolverStyle(ResolverStyle.SMART);
 

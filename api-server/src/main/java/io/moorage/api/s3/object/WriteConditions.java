@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /**
  * If-Match and If-None-Match of a write (Amazon S3 user guide, "Conditional writes"). The store decides conditions when
- * it applies a write, but does not know ETags. An ETag is therefore compared here, and the store is told to write only
+ * it applies a write, but does not know ETags. An ETag is therefore compared here, and the command makes the store write only
  * if the version that had the ETag is still current.
  *
  * @param mustNotExist If-None-Match: *

@@ -42,8 +42,8 @@ import java.util.regex.Pattern;
  * {@code arn:aws:iam::000000000000:role/USER}:
  *
  * <ul>
- *   <li>AssumeRoleWithWebIdentity: whoever has a token becomes a user that lists one of the token's subjects.
- *   <li>AssumeRole: whoever signs with an access key becomes the same user again. There is no way to another user, because the names of
+ *   <li>AssumeRoleWithWebIdentity: the holder of a token becomes a user that lists one of the token's subjects.
+ *   <li>AssumeRole: the owner of an access key gets a session as the same user. It cannot assume another user, because the names of
  *       users and those of the subjects that they list are chosen by different people.
  *   <li>GetCallerIdentity tells whose credentials signed the request.
  * </ul>
@@ -97,7 +97,7 @@ public final class SecurityTokenService {
         return target.level() == S3Target.Level.SERVICE && (form || head.query().has("Action"));
     }
 
-    /** Reads the body before anything is known of the sender, so that only few may do this at a time. */
+    /** The body is read before the sender is authenticated, so the number of concurrent reads is limited. */
     private byte[] read(HttpExchange http) throws IOException {
         if (!reading.tryAcquire()) {
             throw new StsException(503, "ServiceUnavailable", "too many requests at once; retry")

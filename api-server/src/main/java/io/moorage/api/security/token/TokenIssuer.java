@@ -47,7 +47,7 @@ final class TokenIssuer {
     private static final String DISCOVERY = "/.well-known/openid-configuration";
 
     /**
-     * Only asymmetric algorithms: with a symmetric one, whoever knows the public key could sign (RFC 8725, section 2.1).
+     * Only asymmetric algorithms: with a symmetric one, anyone with the public key could sign (RFC 8725, section 2.1).
      */
     private static final Set<JWSAlgorithm> ALGORITHMS = Set.of(
             JWSAlgorithm.RS256,
@@ -68,7 +68,7 @@ final class TokenIssuer {
 
     private final String audience;
     private final DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
-    /** The issuer's name in tokens; "" until the Kubernetes API has told it. */
+    /** The issuer's name in tokens; for Kubernetes, "" until its discovery document was fetched. */
     private volatile String name = "";
 
     private volatile boolean hasKeys;
@@ -88,7 +88,7 @@ final class TokenIssuer {
 
             @Override
             public void close() {
-                // Nothing is open between two requests.
+                // There is nothing to close: no connection stays open between requests.
             }
         };
         processor.setJWSTypeVerifier(
@@ -114,7 +114,7 @@ final class TokenIssuer {
 
     /**
      * The Kubernetes cluster as an issuer. Its API server publishes the keys at a fixed path, also if the discovery document names a URL
-     * that only others can reach.
+     * that is unreachable from within the cluster.
      *
      * @param api gets a path of the API server
      */

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
- * Verifies bearer tokens (JWT, RFC 7519) and tells whom they belong to: a ServiceAccount of the Kubernetes cluster, or a user and the
+ * Verifies bearer tokens (JWT, RFC 7519) and identifies their owner: a ServiceAccount of the Kubernetes cluster, or a user and the
  * groups of an OpenID Connect issuer.
  *
  * <p>Only the Kubernetes API vouches for ServiceAccounts: tokens of other issuers have subjects of kind USER and GROUP only. Names that
@@ -149,7 +149,7 @@ public final class TokenVerifier {
             throw InvalidTokenException.invalid(
                     "the user name in claim '" + claim + "' begins with '" + RESERVED + "', which is reserved");
         }
-        // Whoever can register at the issuer could claim the address of someone else.
+        // Otherwise anyone who can register at the issuer could claim another person's address.
         Object verified = claims.getClaim("email_verified");
         if (claim.equals("email") && verified != null && !verified.toString().equals("true")) {
             throw InvalidTokenException.invalid("the issuer has not verified the user's e-mail address yet");
@@ -183,8 +183,8 @@ public final class TokenVerifier {
     }
 
     /**
-     * Gets the small documents of an issuer. Only by HTTPS and without following redirects, so that neither somebody on the network nor an
-     * open redirect at the issuer decides which keys this server trusts, or which addresses it connects to. Thread-safe.
+     * Gets the small documents of an issuer. Only by HTTPS and without following redirects, so that neither an attacker on the network nor
+     * an open redirect at the issuer decides which keys this server trusts, or which addresses it connects to. Thread-safe.
      */
     private static final class HttpsDocuments implements Documents {
         private static final int CONNECT_TIMEOUT_MS = 3000;

@@ -123,7 +123,7 @@ class TokenVerifierTest {
     }
 
     @Test
-    void claimsThatNameNobody() {
+    void claimsWithoutAUsableNameAreRefused() {
         configured.add(new OidcIssuer(
                 people.url(), "mail", "email", "groups", "", configured.get(0).caCertificates()));
         refuse(people.token("ann", "mail", Map.of()), "claim 'email'");

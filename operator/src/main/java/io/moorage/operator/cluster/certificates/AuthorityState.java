@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * @param issuer of the certificates. Its key is empty if it was lost; then there is a next one
  * @param next trusted, and about to become the issuer
  * @param retired trusted, and about to be dropped
- * @param rotation value of the annotation moorage.io/rotate-ca when the latest CA came
+ * @param rotation value of the annotation moorage.io/rotate-ca when the latest CA was added
  */
 record AuthorityState(
         CertificateAuthority issuer,
@@ -44,12 +44,12 @@ record AuthorityState(
         return next.isPresent() ? Step.TRUSTING_NEW : retired.isEmpty() ? Step.SETTLED : Step.TRUSTING_BOTH;
     }
 
-    /** The CA that issues certificates now. If its key was lost, the next one must, though not all pods trust it yet. */
+    /** The CA that issues certificates now. If the issuer's key was lost, that is the next CA, although not all pods trust it yet. */
     CertificateAuthority issuing() {
         return issuer.key().isPresent() ? issuer : next.orElseThrow();
     }
 
-    /** Whether a certificate may stay in use. If the issuer's key is lost, those of every trusted CA must. */
+    /** Whether a certificate may stay in use. If the issuer's key is lost, the certificates of every trusted CA stay. */
     boolean isCurrent(X509Certificate certificate) {
         return issuer.hasIssued(certificate)
                 || issuer.key().isEmpty()
@@ -88,7 +88,7 @@ record AuthorityState(
     }
 
     /**
-     * Reads the state, or makes one.
+     * Reads the state, or creates the first one.
      *
      * @return empty if the user wants a CA of their own that does not exist yet
      */
@@ -170,7 +170,7 @@ record AuthorityState(
                 .orElse(candidates.get(0));
     }
 
-    /** The next state. Call when the present one is in force in all pods. */
+    /** Returns the next state. Call it only when all pods have loaded the present one. */
     AuthorityState advance(Request request, Instant now) {
         if (next.isPresent()) {
             Optional<CertificateAuthority> newer =
@@ -207,7 +207,7 @@ record AuthorityState(
         return one.certificate().equals(other.certificate());
     }
 
-    /** After two thirds of the lifetime, or of a shorter one that the user wants now. */
+    /** Renewal is due after two thirds of the lifetime, or of the configured lifetime if that is shorter. */
     static Instant renewalTime(X509Certificate certificate, Duration wanted) {
         Duration lifetime = CertificateAuthority.lifetime(certificate);
         return certificate

@@ -38,7 +38,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
  */
 record CertificateAuthority(X509Certificate certificate, Optional<PrivateKey> key) {
     static final Duration LIFETIME = Duration.ofDays(3650);
-    /** Certificates are valid from a little earlier on, for machines whose clocks are late. */
+    /** Certificates are backdated by this time, for machines whose clocks are behind. */
     static final Duration CLOCK_SKEW = Duration.ofMinutes(5);
 
     private static final int SERIAL_BITS = 127;
@@ -58,7 +58,7 @@ record CertificateAuthority(X509Certificate certificate, Optional<PrivateKey> ke
         }
     }
 
-    /** Creates a CA, which signs itself. */
+    /** Creates a self-signed CA. */
     static CertificateAuthority create(X500Principal name, Instant now) {
         KeyPair pair = newKeyPair();
         try {
@@ -134,7 +134,7 @@ record CertificateAuthority(X509Certificate certificate, Optional<PrivateKey> ke
         }
     }
 
-    /** Returns for how long a certificate is valid in all. */
+    /** Returns the length of a certificate's validity period. */
     static Duration lifetime(X509Certificate certificate) {
         return Duration.between(
                 certificate.getNotBefore().toInstant(),

@@ -22,13 +22,13 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 
 /**
- * What to write next for the certificates of a cluster: a pure function of what Kubernetes holds, of the spec, and of the
+ * Decides which certificates of a cluster to issue or renew next: a pure function of what Kubernetes holds, of the spec, and of the
  * time.
  *
  * <p>Each object is repaired on its own, so that the operator can stop between any two writes. A certificate is renewed
  * after two thirds of its lifetime.
  *
- * <p><b>Change of the CA.</b> A certificate must never reach a peer that does not trust its CA yet, and no pod restarts for
+ * <p><b>CA rotation.</b> A certificate must never reach a peer that does not trust its CA yet, and no pod restarts for
  * it. Hence three steps. The next one follows when all objects have held the result of the last one for
  * {@link #PROPAGATION}:
  *
@@ -44,7 +44,7 @@ import org.bouncycastle.asn1.x509.GeneralNames;
  * @param state empty if the user wants a CA of their own that does not exist yet
  * @param writes new contents, in the order in which to write them
  * @param certificates the CA and the certificates of the processes
- * @param news what to tell the user by events
+ * @param news events to record
  */
 record CertificatePlan(
         Optional<AuthorityState> state,

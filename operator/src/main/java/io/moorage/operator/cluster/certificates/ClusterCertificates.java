@@ -56,7 +56,7 @@ import org.bouncycastle.asn1.x509.GeneralName;
 public final class ClusterCertificates implements AutoCloseable {
     /** Annotation of our Secrets and ConfigMaps: when their entries last changed. */
     private static final String CHANGED = "moorage.io/changed-at";
-    /** The kubelet watches Secrets. If a pod is touched before the kubelet knows the new Secret, nothing is gained. */
+    /** The kubelet watches Secrets. Annotating a pod before the kubelet has seen the new Secret would not refresh its files. */
     private static final Duration WATCH_DELAY = Duration.ofSeconds(2);
 
     private final Applier applier = new Applier(Set.of());
@@ -135,7 +135,7 @@ public final class ClusterCertificates implements AutoCloseable {
                 touching || !plan.writes().isEmpty());
     }
 
-    /** Frees the memory of a deleted cluster. */
+    /** Drops what is cached for a deleted cluster. */
     public void forget(StorageCluster cluster) {
         identities.forget(cluster);
         metrics.update(cluster, Map.of());
@@ -151,7 +151,7 @@ public final class ClusterCertificates implements AutoCloseable {
         Map<TlsObject, Content> contents = new EnumMap<>(TlsObject.class);
         for (TlsObject object : TlsObject.values()) {
             reader.apply(object)
-                    // Those of a deleted cluster of the same name are about to disappear.
+                    // Objects of a deleted cluster of the same name are about to be garbage collected.
                     .filter(found ->
                             found.getMetadata().getOwnerReferences().isEmpty() || found.hasOwnerReferenceFor(cluster))
                     .ifPresent(found -> contents.put(object, content(found)));
@@ -350,7 +350,7 @@ public final class ClusterCertificates implements AutoCloseable {
     }
 
     /**
-     * Makes the kubelets update the mounted Secrets at once, which a change of a pod's annotations does.
+     * Changes an annotation of each pod, which makes its kubelet refresh the mounted Secrets at once.
      *
      * @return whether pods remain to be touched
      */

@@ -77,7 +77,7 @@ final class OperatorIdentities implements AutoCloseable {
         }
     }
 
-    /** Follows the CA and the time. */
+    /** Issues a new certificate if the CAs have changed or renewal is due. */
     void update(StorageCluster cluster, AuthorityState state, Instant now) {
         identities
                 .computeIfAbsent(ResourceID.fromResource(cluster), id -> new MemoryIdentity(cluster, state, now))

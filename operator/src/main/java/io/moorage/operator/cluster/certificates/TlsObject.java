@@ -29,7 +29,7 @@ enum TlsObject {
         return name.apply(cluster);
     }
 
-    /** The role in the certificate that the Secret holds; empty if it holds none of a role. */
+    /** The role that the Secret's certificate names; empty for the CA and the ConfigMap. */
     Optional<PeerRole> role() {
         return Optional.ofNullable(role);
     }

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class ExtentTasks {
     private static final Logger LOG = LoggerFactory.getLogger(ExtentTasks.class);
     private static final Duration AUDIT_INTERVAL = Duration.ofHours(6);
-    /** How long a group is left alone that had nothing to give away. Other groups may have extents in it that nothing refers to. */
+    /** How long to skip a group in which a move found no extents. Other groups may have extents in it that nothing refers to. */
     private static final Duration EXHAUSTED_FOR = Duration.ofMinutes(10);
 
     private final GroupTasks tasks;
@@ -120,7 +120,7 @@ public final class ExtentTasks {
         return state == null ? null : state.rebalancing;
     }
 
-    /** Frees the memory of a deleted cluster. */
+    /** Drops what is cached for a deleted cluster. */
     public void forget(StorageCluster cluster) {
         states.remove(cluster.getMetadata().getUid());
     }

@@ -132,7 +132,7 @@ public final class GroupManager {
                 > RELIEF_INTERVAL.toNanos();
     }
 
-    /** Frees the memory of a deleted cluster. */
+    /** Drops what is cached for a deleted cluster. */
     public void forget(StorageCluster cluster) {
         lastReliefByUid.remove(cluster.getMetadata().getUid());
     }

@@ -43,7 +43,7 @@ final class RewriteTask {
     /** A second pass finds uploads that began before the change. What is left after that is probably unreadable. */
     private static final Duration THIRD_PASS_DELAY = Duration.ofMinutes(10);
 
-    /** What a step counts as that only lists or looks at a file. */
+    /** Bytes charged to the rate limit for a step that only lists or examines a file. */
     private static final long MIN_STEP_BYTES = 128 << 10;
 
     private record Subject(MoorageClient client, GroupId home, String name, long id, int revision, FormPolicy policy) {}

@@ -184,7 +184,7 @@ public final class ApiServerResources {
     /**
      * What the API servers may do in Kubernetes, in their own namespace only: read StorageClusters, Volumes and
      * StorageUsers, change Volumes and their own StorageCluster, and read the Secrets of the cluster's users and cold stores and the
-     * ConfigMaps that spec.api.oidc names. They cannot create users: an attacker who controls an API server could
+     * ConfigMaps that spec.api.oidc names. They cannot create StorageUsers: an attacker who controls an API server could
      * otherwise keep access by a user of their own.
      *
      * <p>A Role cannot restrict which fields they change. The chart's admission policy does: only spec.nodes and

@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * All Kubernetes objects of one StorageCluster. Immutable, as long as nobody changes the objects.
+ * All Kubernetes objects of one StorageCluster. Immutable, provided that callers do not change the objects.
  *
  * @param desired the objects, in the order in which they are applied: dependencies first
  * @param obsolete objects that another spec needs and this one does not; removed if they exist. Only their type, name
@@ -34,7 +34,7 @@ public record ClusterResources(List<HasMetadata> desired, List<HasMetadata> obso
     static final String SERVICE_MONITOR = "ServiceMonitor";
 
     /**
-     * What Kubernetes offers and demands. Immutable.
+     * Properties of the Kubernetes cluster that change the generated objects. Immutable.
      *
      * @param operatorNamespace namespace of the operator's pods. Empty if the operator runs outside of Kubernetes: then
      *     there is no NetworkPolicy, because none could admit the operator
@@ -217,7 +217,7 @@ public record ClusterResources(List<HasMetadata> desired, List<HasMetadata> obso
             return cached.resources;
         }
 
-        /** Frees the memory of a deleted cluster. */
+        /** Drops what is cached for a deleted cluster. */
         public void forget(StorageCluster cluster) {
             byClusterUid.remove(cluster.getMetadata().getUid());
         }

@@ -130,7 +130,7 @@ public enum StatefulSetUpdate {
         return expandClaims(client, own, size(template), "spec.storage.size");
     }
 
-    /** The same for any size. @param field of the spec that asks for the size, for messages */
+    /** Enlarges the claims that are smaller than a size. @param field of the spec that asks for the size, for messages */
     public static boolean expandClaims(
             KubernetesClient client, List<PersistentVolumeClaim> claims, Quantity size, String field) {
         List<PersistentVolumeClaim> small = claims.stream()

@@ -26,15 +26,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces lost leaders sooner than Ratis does, and by the member that can serve first ({@code docs/decisions/0037}).
+ * Replaces lost leaders sooner than Ratis does, and by the member that can serve first ({@code docs/decisions/0037},
+ * {@code docs/upstream/ratis-failover-takes-several-timeouts.md}).
  *
  * <p><b>Detection.</b> A follower has lost its leader when it got no message from it for the election timeout, or when the leader's node
  * has refused connections for {@value #DOWN_RUNS} runs, as it does when its process has died. Time is counted in runs of this node's own
  * timer: a busy machine or a garbage collection, which delays the leader's messages, delays the timer as well.
  *
  * <p><b>Agreement.</b> The follower asks the other members for their pre-votes. A member grants its own if it has lost the leader, too,
- * and would not be the better candidate. Better is first who has more of the log, as Raft demands, then the preferred leader, then who
- * has applied more: a leader serves nothing until it has applied its log.
+ * and would not be the better candidate. Candidates rank first by the length of their log, as Raft demands, then by being the preferred
+ * leader, then by their applied index: a leader serves nothing until it has applied its log.
  *
  * <p><b>Election.</b> If a majority grants its pre-votes and no member refuses, Ratis starts a normal election, whose votes alone decide.
  * A majority alone is not enough: of three members without a leader, the worst would agree to both others, which then split the vote. If

@@ -33,7 +33,7 @@ public final class LockedLogs {
                 keys.load(group);
                 if (keys.isLocked(group) && name.equals(group.toString())) {
                     DurableFiles.move(log, hidden.resolve(name));
-                    // LogInspection would take the log of the replica before this one for the present one.
+                    // Otherwise LogInspection would mistake the log of a former replica for that of the present one.
                     DurableFiles.deleteTree(logs.resolve(name + LogInspection.QUARANTINED));
                     locked.add(group);
                 }

@@ -43,7 +43,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Locks, unlocks, rewrites and erases this node's replicas of encrypted groups. Whatever a caller asks for:
+ * Locks, unlocks, rewrites and erases this node's replicas of encrypted groups. These invariants hold for every call:
  *
  * <ul>
  *   <li>A key ring is replaced only together with its unwrapped keys, never by an older one, and never by one without a key in use.
@@ -70,7 +70,7 @@ public final class EncryptedReplicas {
     private final StoredMembers storedMembers;
     private final long reserveBytes;
 
-    /** Why rewrites have failed lately. Each attempt stops the replica. */
+    /** Recent failures of rewrites. They delay the next attempt, because each attempt stops the replica. */
     private final Cache<UUID, String> failedRewrites =
             Caffeine.newBuilder().expireAfterWrite(Duration.ofMinutes(5)).build();
 

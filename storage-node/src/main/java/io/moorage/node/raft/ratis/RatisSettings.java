@@ -99,7 +99,7 @@ public final class RatisSettings {
         TimeDuration max = min.add(200, TimeUnit.MILLISECONDS);
         RaftServerConfigKeys.Rpc.setTimeoutMin(p, min);
         RaftServerConfigKeys.Rpc.setTimeoutMax(p, max);
-        // After a start, members differ most in what they have applied. LeaderWatch compares that, and goes first.
+        // After a start, applied indexes differ most. LeaderWatch compares them, so it must elect before Ratis does.
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, min.multiply(2));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(p, max.multiply(2));
         RaftServerConfigKeys.Rpc.setRequestTimeout(p, TimeDuration.valueOf(10, TimeUnit.SECONDS));
