@@ -30,6 +30,7 @@ import io.moorage.operator.cluster.certificates.ClusterCertificates.CertificateR
 import io.moorage.operator.cluster.groups.ExtentTasks;
 import io.moorage.operator.cluster.groups.GroupManager;
 import io.moorage.operator.cluster.groups.GroupTasks;
+import io.moorage.operator.cluster.groups.MigrationTasks;
 import io.moorage.operator.cluster.resources.ClusterResources.Platform;
 import io.moorage.operator.cluster.resources.HeldPods;
 import io.moorage.operator.cluster.resources.UnappliableException;
@@ -117,6 +118,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     private final GroupManager groupManager;
     private final ExtentTasks extentTasks;
     private final KeyTasks keyTasks;
+    private final MigrationTasks migrationTasks;
     private final DeletedVolumes deletedVolumes;
     private final ScrubSchedule scrubs;
     private final ColdTierTasks coldTier;
@@ -146,6 +148,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         this.groupTasks = groupTasks;
         this.groupManager = new GroupManager(groupTasks, events);
         this.extentTasks = new ExtentTasks(groupTasks, clock);
+        this.migrationTasks = new MigrationTasks(groupTasks, events, clock);
         this.keyTasks = new KeyTasks(kubernetes, events, clock);
         this.deletedVolumes = deletedVolumes;
         this.scrubs = new ScrubSchedule(events);
@@ -306,6 +309,8 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                         round.plan::isObsolete,
                         isUpdating,
                         (subject, task) -> groupTasks.startSlow(subject, "managing them", task, () -> {})));
+        round.keysChange |= migrationTasks.run(
+                round.cluster, client, round.snapshot, () -> informers.get(round.cluster, Volume.class), isUpdating);
     }
 
     private void replaceDisk(ClusterRound round, DiskReplacement replacement, KubernetesClient kubernetes) {
