@@ -20,28 +20,32 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Decides which storage nodes restart after the pod template has changed.
+ * The rolling update of storage nodes: decides which ones restart after an upgrade or another change of the pod template.
  *
  * <p>One node restarts at a time, the highest ordinal first. A stopping node transfers its leaderships before it stops.
  * The next node follows when all pods run and every group is at full strength again. Two kinds of pods restart earlier,
- * because they have nothing to lose and the change may be what mends them: those that are not ready and whose node does
+ * because they have nothing to lose and the change may repair them: those that are not ready and whose node does
  * not answer, and those whose groups have all been without a leader for more than a minute.
  *
- * <p>Nodes of versions before TLS have no certificate, and cannot talk to nodes that have one. One after the other, they
- * would split every group, and the update would wait for ever. They restart all at once, whatever the state of the
- * groups.
+ * <p>Nodes of versions before TLS have no certificate, and cannot talk to nodes that have one. Restarting them one at a time would split
+ * every group, and the update would never end. So they restart all at once, whatever the state of the groups.
  *
  * @param restart the pods to delete now
  * @param status of the update; empty if none is under way
  * @param stuck why the update has not progressed within spec.updateStrategy.nodeTimeout; empty while it progresses
+ * @param isHeld whether the next pod could restart, but the {@link UpdateTurn} does not allow it yet
  */
-record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<String> stuck) {
+record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<String> stuck, boolean isHeld) {
     private static final RollingUpdate NONE = new RollingUpdate(List.of(), Optional.empty(), Optional.empty());
     private static final String REVISION = "controller-revision-hash";
     /** Upper bound for the age of the informer cache, which may still show a pod that was deleted. */
     private static final Duration MAX_CACHE_AGE = Duration.ofSeconds(30);
     /** Longer than any election: a group without a leader for this time does not recover by itself. */
     private static final Duration MAX_ELECTION = Duration.ofMinutes(1);
+
+    private RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<String> stuck) {
+        this(restart, status, stuck, false);
+    }
 
     /**
      * The health of the storage nodes. Immutable.
@@ -66,9 +70,7 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
             Instant now) {
         Optional<String> problem = health.problem();
         String revision = nodes.getStatus() == null ? null : nodes.getStatus().getUpdateRevision();
-        boolean observed = nodes.getStatus() != null
-                && nodes.getMetadata().getGeneration().equals(nodes.getStatus().getObservedGeneration());
-        if (revision == null || !observed) {
+        if (revision == null || !UpdateTurn.isObserved(nodes)) {
             return NONE;
         }
         List<Pod> withoutCertificate =
@@ -104,7 +106,7 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
         if (restarting.isPresent()) {
             return waitFor(cluster, updated, restarting.get(), now);
         }
-        // A pod that does not run has nothing to lose, and this change may be what mends it.
+        // A pod that does not run has nothing to lose, and this change may repair it.
         Optional<Pod> broken = outdated.stream()
                 .filter(pod -> !Readiness.isPodReady(pod)
                         && !health.answering().contains(pod.getMetadata().getName()))
@@ -123,7 +125,7 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
                     .orElseGet(() -> waitFor(cluster, updated, problem.get(), now));
         }
         return waitsFor.map(why -> new RollingUpdate(
-                        List.of(), Optional.of(new UpdateStatus(updated, null, null, why)), Optional.empty()))
+                        List.of(), Optional.of(new UpdateStatus(updated, null, null, why)), Optional.empty(), true))
                 .orElseGet(() -> restart(outdated.get(0), updated, now));
     }
 
