@@ -58,7 +58,7 @@ public final class VolumeMigration {
 
     /** Whether a volume cannot migrate, because it lends or borrows extents. */
     public static boolean sharesData(Volume volume) {
-        return volume.getLentExtents() > 0 || volume.getBorrowedExtents() > 0 || volume.hasCloning();
+        return volume.getLentExtents() > 0 || volume.getBorrowedExtents() > 0 || volume.hasCloning() || volume.hasCopying();
     }
 
     /** Returns the number of extents that are stored under the volume's id in its home group. */

@@ -69,10 +69,7 @@ public final class StoreView implements AutoCloseable {
         return position.version();
     }
 
-    /** Returns the log index up to which this state is applied. */
-    public long index() {
-        return position.index();
-    }
+    
 
     /** Returns all volumes, with unfinished clones and tombstones. */
     public List<Volume> volumes() {

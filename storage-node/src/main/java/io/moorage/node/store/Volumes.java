@@ -18,7 +18,7 @@ import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentSkipListMap;
+
 
 /**
  * The volumes of a group, in memory and in the store, and the commands that create, change and delete them. Used by the apply
@@ -36,8 +36,8 @@ final class Volumes {
     /** The group to ask about a volume that is sealed, has left, or has not fully arrived. Such a volume is not in {@link #byId}. */
     private final Map<Long, ByteString> redirects = new TreeMap<>();
 
-    /** Targets of the volumes that have left. Other threads read it too. */
-    private final Map<Long, ByteString> emigrants = new ConcurrentSkipListMap<>();
+    /** Targets of the volumes that have left. Other threads read this map, so changes replace it. */
+    private volatile Map<Long, ByteString> emigrants = Map.of();
 
     static Volumes load(KeyValueReader store) {
         Volumes volumes = new Volumes();
@@ -46,8 +46,7 @@ final class Volumes {
                 volumes.load(store, Invariant.parse("a volume", Volume.parser(), cursor.value()));
             }
         }
-        Emigration.emigrants(store).forEach(left -> volumes.emigrants.put(left.getVolumeId(), left.getTargetGroupId()));
-        volumes.redirects.putAll(volumes.emigrants);
+        Emigration.emigrants(store).forEach(left -> volumes.addEmigrant(left.getVolumeId(), left.getTargetGroupId()));
         VolumeImport.progress(store).ifPresent(arriving -> volumes.redirect(arriving.getVolumeId(), ByteString.EMPTY));
         return volumes;
     }
@@ -81,9 +80,16 @@ final class Volumes {
 
     /** Forgets a volume that has migrated, and frees its name. */
     void forget(VolumeState volume) {
-        unload(volume);
-        emigrants.put(volume.id, volume.migration.getTargetGroupId());
+        byId.remove(volume.id);
+addEmigrant(volume.id, volume.migration.getTargetGroupId());
         byName.remove(volume.spec.getName());
+    }
+
+    private void addEmigrant(long id, ByteString target) {
+        redirect(id, target);
+        Map<Long, ByteString> changed = new TreeMap<>(emigrants);
+        changed.put(id, target);
+        emigrants = changed;
     }
 
     /** @param group empty: this one, later */
