@@ -321,7 +321,8 @@ spec:
       volumes:
         - name: tmp
           emptyDir:
-            sizeLimit: 64Mi
+            # The indexes of large backup repositories are temporary files, of up to 1.5 GiB for each of four tasks.
+            sizeLimit: 7Gi
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname

@@ -4,7 +4,9 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
 import java.time.Instant;
 import java.util.List;
@@ -18,6 +20,8 @@ import java.util.List;
  * @param attributes extended attributes; one has what is no property of a file
  * @param content blobs of a file, in order
  * @param subtree blob of a directory
+ * @param hasBlobDigest true if the entry's last digest is omitted, because it is the SHA-256 that names its only blob; else null. Hashes
+ *     do not compress, and every change of a file stores the nodes of all its neighbours again
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -34,7 +38,8 @@ record TreeNode(
         long size,
         @JsonProperty("extended_attributes") List<Attribute> attributes,
         List<String> content,
-        String subtree) {
+        String subtree,
+        @JsonProperty("moorage_blob_digest") Boolean hasBlobDigest) {
     private static final String FILE = "file";
     private static final String DIRECTORY = "dir";
     private static final long FILE_MODE = 0644;
@@ -45,6 +50,9 @@ record TreeNode(
 
     static TreeNode file(String name, Entry entry, List<String> content) {
         String time = Instant.ofEpochMilli(entry.getModifiedAtMs()).toString();
+        int last = entry.getDigestsCount() - 1;
+        boolean hasBlobDigest =
+                last >= 0 && content.size() == 1 && entry.getDigests(last).equals(digestOf(content.get(0)));
         return new TreeNode(
                 name,
                 FILE,
@@ -56,9 +64,17 @@ record TreeNode(
                 0,
                 entry.getVersion(),
                 entry.getSize(),
-                attributes(entry),
+                attributes(hasBlobDigest ? entry.toBuilder().removeDigests(last).build() : entry),
                 content,
-                null);
+                null,
+                hasBlobDigest ? true : null);
+    }
+
+    private static Digest digestOf(String blob) {
+        return Digest.newBuilder()
+                .setAlgorithm("sha-256")
+                .setValue(ByteString.fromHex(blob))
+                .build();
     }
 
     /** @param entry of the directory; null if only entries below it exist */
@@ -78,7 +94,8 @@ record TreeNode(
                 0,
                 entry == null ? null : attributes(entry),
                 null,
-                subtree);
+                subtree,
+                null);
     }
 
     private static List<Attribute> attributes(Entry entry) {
@@ -105,7 +122,12 @@ record TreeNode(
             for (Attribute attribute : attributes) {
                 if (attribute.name().equals(ENTRY)) {
                     try {
-                        return Entry.parseFrom(attribute.value());
+                        Entry entry = Entry.parseFrom(attribute.value());
+                        return Boolean.TRUE.equals(hasBlobDigest)
+                                ? entry.toBuilder()
+                                        .addDigests(digestOf(content.get(0)))
+                                        .build()
+                                : entry;
                     } catch (InvalidProtocolBufferException e) {
                         throw new IllegalArgumentException("the metadata of '" + name + "' cannot be read", e);
                     }
@@ -124,6 +146,19 @@ record TreeNode(
 
     TreeNode withName(String other) {
         return new TreeNode(
-                other, type, mode, mtime, atime, ctime, uid, gid, inode, size, attributes, content, subtree);
+                other,
+                type,
+                mode,
+                mtime,
+                atime,
+                ctime,
+                uid,
+                gid,
+                inode,
+                size,
+                attributes,
+                content,
+                subtree,
+                hasBlobDigest);
     }
 }

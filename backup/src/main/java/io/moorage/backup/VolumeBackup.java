@@ -1,6 +1,7 @@
 package io.moorage.backup;
 
 import com.google.common.util.concurrent.RateLimiter;
+import com.google.protobuf.ByteString;
 import io.moorage.backup.TreeReader.KeyedNode;
 import io.moorage.backup.repository.BlobType;
 import io.moorage.backup.repository.Repository;
@@ -21,7 +22,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -61,9 +64,6 @@ public final class VolumeBackup {
     /** What a thread reads of a long file. */
     private static final long RUN_BYTES = 256L << 20;
 
-    /** Threads for short files. Their reads share messages to the storage node. */
-    private static final int THREADS = 16;
-
     private static final int ATTEMPTS = 4;
     /** More unreadable files mean that the cluster has a problem, and not the files. */
     private static final int MAX_UNREADABLE = 100;
@@ -75,8 +75,10 @@ public final class VolumeBackup {
     private final Consumer<Progress> onProgress;
     private final AtomicLong copiedBytes = new AtomicLong();
     private final List<String> unreadable = new ArrayList<>();
-    private long entries;
-    private long bytes;
+    /** Only the thread that lists writes these. */
+    private volatile long entries;
+
+    private volatile long bytes;
 
     /**
      * How far a backup is.
@@ -90,7 +92,7 @@ public final class VolumeBackup {
     /**
      * @param version of the volume to copy, which a pin protects
      * @param bytesPerSecond at most so many are read
-     * @param onProgress called after every 1000 entries
+     * @param onProgress called often, by several threads
      */
     public VolumeBackup(
             VolumeStore store,
@@ -119,16 +121,18 @@ public final class VolumeBackup {
         String source = SOURCE + "=" + volume.group() + "/" + volume.id();
         Optional<TreeReader> previous = previous(source);
         TreeWriter trees = new TreeWriter(repository);
-        try (Workers workers = new Workers(THREADS)) {
+        try (Workers workers = new Workers()) {
             String after = "";
             boolean more = true;
             while (more) {
                 ListResponse page = store.list("", "", after, PAGE, asOf);
-                for (Entry entry : page.getEntriesList()) {
-                    if (entry.getLeaseId() == 0) {
-                        add(trees, entry, previous, workers);
-                    }
-                }
+                add(
+                        trees,
+                        page.getEntriesList().stream()
+                                .filter(entry -> entry.getLeaseId() == 0)
+                                .toList(),
+                        previous,
+                        workers);
                 onProgress.accept(progress());
                 more = page.getTruncated();
                 after = page.getNextStartAfter();
@@ -177,22 +181,76 @@ public final class VolumeBackup {
                 : Optional.of(TreeReader.of(repository, earlier.get(earlier.size() - 1), "", directory -> {}));
     }
 
-    private void add(TreeWriter trees, Entry entry, Optional<TreeReader> previous, Workers workers)
+    /** Starts all copies of a page before it adds the entries, because the trees wait for the copies. */
+    private void add(TreeWriter trees, List<Entry> page, Optional<TreeReader> previous, Workers workers)
             throws IOException, InterruptedException {
-        entries++;
-        bytes += entry.getSize();
-        String key = entry.getKey();
-        if (entry.getKind() == EntryKind.ENTRY_KIND_DIRECTORY) {
-            trees.addDirectory(key, entry);
-            return;
+        Map<String, CompletableFuture<List<String>>> contents = new HashMap<>();
+        List<Entry> small = new ArrayList<>();
+        for (Entry entry : page) {
+            if (entry.getKind() != EntryKind.ENTRY_KIND_DIRECTORY) {
+                Optional<List<String>> known = previous.isEmpty() ? Optional.empty() : contentOf(entry, previous.get());
+                if (known.isPresent()) {
+                    contents.put(entry.getKey(), CompletableFuture.completedFuture(known.get()));
+                } else if (entry.getSize() > 0 && Workers.isSmall(entry.getSize())) {
+                    small.add(entry);
+                } else {
+                    contents.put(entry.getKey(), copy(entry, workers));
+                }
+            }
         }
-        String name = KeyNames.encode(key.substring(key.lastIndexOf('/') + 1));
-        Optional<List<String>> known = previous.isEmpty() ? Optional.empty() : contentOf(entry, previous.get());
-        CompletableFuture<TreeNode> node = known.isPresent()
-                ? CompletableFuture.completedFuture(TreeNode.file(name, entry, known.get()))
-                : copy(entry, workers)
-                        .thenApply(content -> content == null ? null : TreeNode.file(name, entry, content));
-        trees.addFile(key, node);
+        for (List<Entry> batch : Workers.batches(small, Entry::getSize)) {
+            copyBatch(batch, workers, contents);
+        }
+        for (Entry entry : page) {
+            entries++;
+            bytes += entry.getSize();
+            String key = entry.getKey();
+            if (entry.getKind() == EntryKind.ENTRY_KIND_DIRECTORY) {
+                trees.addDirectory(key, entry);
+            } else {
+                String name = KeyNames.encode(key.substring(key.lastIndexOf('/') + 1));
+                trees.addFile(
+                        key,
+                        contents.get(key)
+                                .thenApply(content -> content == null ? null : TreeNode.file(name, entry, content)));
+            }
+        }
+    }
+
+    /** Starts to store small files, and adds their future blobs to {@code contents}. Files that the batch lacks are copied singly. */
+    private void copyBatch(List<Entry> batch, Workers workers, Map<String, CompletableFuture<List<String>>> contents)
+            throws InterruptedException {
+        CompletableFuture<Map<String, List<String>>> stored = workers.submitBatch(() -> store(batch));
+        for (Entry entry : batch) {
+            String key = entry.getKey();
+            contents.put(
+                    key,
+                    stored.thenCompose(blobs -> blobs.containsKey(key)
+                            ? CompletableFuture.completedFuture(blobs.get(key))
+                            : workers.submitRest(() -> copy(key, 0, entry.getSize()))));
+        }
+    }
+
+    /** Returns the blobs of those files that one call has read, by key. */
+    private Map<String, List<String>> store(List<Entry> batch) throws IOException {
+        List<String> keys = batch.stream().map(Entry::getKey).toList();
+        Map<String, ByteString> contents;
+        try {
+            contents = store.batches().read(keys, asOf);
+        } catch (MoorageException e) {
+            // The node is of an earlier build, or one file is damaged. Single reads retry, and name the file.
+            return Map.of();
+        }
+        Map<String, List<String>> blobs = new HashMap<>();
+        for (String key : keys) {
+            ByteString content = contents.get(key);
+            if (content != null) {
+                limiter.acquire(content.size());
+                blobs.put(key, List.of(repository.save(BlobType.DATA, content.toByteArray(), content.size())));
+                copiedBytes.addAndGet(content.size());
+            }
+        }
+        return blobs;
     }
 
     /** Returns the content of a file in the previous backup, if that has the same version and the repository has all its blobs. */
@@ -256,6 +314,7 @@ public final class VolumeBackup {
             reader.transferTo(offset, piece, content);
             blobs.add(repository.save(BlobType.DATA, content.toByteArray(), piece));
             copiedBytes.addAndGet(piece);
+            onProgress.accept(progress());
         }
         return blobs;
     }

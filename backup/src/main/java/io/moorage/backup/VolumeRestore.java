@@ -1,11 +1,14 @@
 package io.moorage.backup;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.moorage.backup.DamageReport.DamagedBackupException;
 import io.moorage.backup.TreeReader.KeyedNode;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.RepositoryException;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.client.CallOptions;
+import io.moorage.client.FileBatches.SmallFile;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.VolumeStore;
@@ -31,13 +34,11 @@ import java.util.function.Consumer;
 public final class VolumeRestore {
     private static final CallOptions OPTIONS = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(60));
     private static final int PAGE = 1000;
-    /** Threads for short files. Their writes share rounds of consensus. */
-    private static final int THREADS = 32;
 
     private final Repository repository;
     private final StoredBackup backup;
     private final AtomicLong bytes = new AtomicLong();
-    private long entries;
+    private final AtomicLong entries = new AtomicLong();
 
     /** How far a restore is: entries and their bytes that are in the volume. */
     public record Progress(long entries, long bytes) {}
@@ -73,55 +74,115 @@ public final class VolumeRestore {
      * Restores the entries whose keys begin with a prefix.
      *
      * @param prefix "": all
-     * @param onProgress called after every 1000 entries
+     * @param onProgress called often, by several threads
      * @throws DamagedBackupException if some cannot be read; all others have been restored then
      * @throws RepositoryException if there is none
      */
     public Progress run(VolumeStore store, String prefix, Consumer<Progress> onProgress)
             throws IOException, InterruptedException {
-        entries = 0;
+        entries.set(0);
         bytes.set(0);
         DamageReport damage = new DamageReport();
         TreeReader saved = TreeReader.of(repository, backup, prefix, damage::add);
         Present present = new Present(store);
-        List<CompletableFuture<?>> puts = new ArrayList<>();
-        try (Workers workers = new Workers(THREADS)) {
-            for (; saved.peek().isPresent(); saved.advance()) {
-                KeyedNode next = saved.peek().get();
-                entries++;
-                if (present.has(next.key())) {
-                    bytes.addAndGet(next.node().size());
-                } else {
-                    puts.add(workers.submit(next.node().size(), () -> put(store, next, damage)));
-                }
-                if (puts.size() == PAGE) {
-                    await(puts);
-                    onProgress.accept(new Progress(entries, bytes.get()));
-                }
+        try (Workers workers = new Workers()) {
+            // Each page is started before the previous one is awaited, so that the workers never run dry.
+            List<CompletableFuture<Void>> running = List.of();
+            while (saved.peek().isPresent()) {
+                List<CompletableFuture<Void>> next = start(store, nextPage(saved, present), workers, damage).stream()
+                        .map(put -> put.thenRun(() -> onProgress.accept(progress())))
+                        .toList();
+                await(running);
+                running = next;
+                onProgress.accept(progress());
             }
-            await(puts);
+            await(running);
         }
         if (!damage.isEmpty()) {
             throw new DamagedBackupException(
                     "the backup of " + backup.at() + " is damaged; everything was restored except " + damage);
         }
-        if (entries == 0 && !prefix.isEmpty()) {
+        if (entries.get() == 0 && !prefix.isEmpty()) {
             throw new RepositoryException(
                     "no entry of the backup of " + backup.at() + " has a key that begins with '" + prefix + "'");
         }
-        return new Progress(entries, bytes.get());
+        return progress();
     }
 
-    private static void await(List<CompletableFuture<?>> puts) throws IOException {
+    private Progress progress() {
+        return new Progress(entries.get(), bytes.get());
+    }
+
+    private void count(long size) {
+        entries.incrementAndGet();
+        bytes.addAndGet(size);
+    }
+
+    /** Advances by up to 1000 entries, and returns those that the volume lacks. */
+    private List<KeyedNode> nextPage(TreeReader saved, Present present) throws IOException {
+        List<KeyedNode> missing = new ArrayList<>();
+        for (int i = 0; i < PAGE && saved.peek().isPresent(); i++, saved.advance()) {
+            KeyedNode next = saved.peek().get();
+            if (present.has(next.key())) {
+                count(next.node().size());
+            } else {
+                missing.add(next);
+            }
+        }
+        return missing;
+    }
+
+    private List<CompletableFuture<?>> start(
+            VolumeStore store, List<KeyedNode> page, Workers workers, DamageReport damage) throws InterruptedException {
+        List<CompletableFuture<?>> puts = new ArrayList<>();
+        List<KeyedNode> small = new ArrayList<>();
+        for (KeyedNode each : page) {
+            if (!each.node().isDirectory() && Workers.isSmall(each.node().size())) {
+                small.add(each);
+            } else {
+                puts.add(workers.submit(each.node().size(), () -> put(store, each, damage)));
+            }
+        }
+        for (List<KeyedNode> batch : Workers.batches(small, each -> each.node().size())) {
+            puts.add(workers.submitBatch(() -> putAll(store, batch, damage)));
+        }
+        return puts;
+    }
+
+    private static void await(List<CompletableFuture<Void>> puts) throws IOException {
         for (CompletableFuture<?> put : puts) {
             Workers.await(put);
         }
-        puts.clear();
+    }
+
+    private Void putAll(VolumeStore store, List<KeyedNode> batch, DamageReport damage) throws IOException {
+        List<SmallFile> files = new ArrayList<>();
+        for (KeyedNode saved : batch) {
+            try {
+                files.add(new SmallFile(options(saved), smallContent(saved.node())));
+            } catch (RepositoryException e) {
+                damage.add(saved.key());
+            }
+        }
+        store.batches().put(files, OPTIONS);
+        files.forEach(file -> count(file.content().size()));
+        return null;
+    }
+
+    private ByteString smallContent(TreeNode file) throws IOException {
+        ByteString content = ByteString.EMPTY;
+        for (String blob : file.content()) {
+            content = content.concat(UnsafeByteOperations.unsafeWrap(repository.load(blob)));
+        }
+        if (content.size() != file.size()) {
+            throw new RepositoryException("the blobs of '" + file.name() + "' do not have its size");
+        }
+        return content;
     }
 
     private Void put(VolumeStore store, KeyedNode saved, DamageReport damage) throws IOException {
-        Entry entry = saved.node().entry();
         if (saved.node().isDirectory()) {
+            Entry entry = saved.node().entry();
             store.versions()
                     .putDirectory(
                             new DirectoryOptions(
@@ -131,9 +192,21 @@ public final class VolumeRestore {
                                     entry.getAttributesList(),
                                     Precondition.getDefaultInstance()),
                             OPTIONS);
+            count(0);
             return null;
         }
-        PutOptions options = new PutOptions(
+        try (InputStream content = content(saved.node())) {
+            store.put(options(saved), content, saved.node().size(), OPTIONS);
+            count(saved.node().size());
+        } catch (RepositoryException e) {
+            damage.add(saved.key());
+        }
+        return null;
+    }
+
+    private static PutOptions options(KeyedNode saved) {
+        Entry entry = saved.node().entry();
+        return new PutOptions(
                 saved.key(),
                 entry.getContentType(),
                 entry.getMetadataList(),
@@ -141,13 +214,6 @@ public final class VolumeRestore {
                 entry::getDigestsList,
                 entry::getAttributesList,
                 remaining(entry.getLock()));
-        try (InputStream content = content(saved.node())) {
-            store.put(options, content, saved.node().size(), OPTIONS);
-            bytes.addAndGet(saved.node().size());
-        } catch (RepositoryException e) {
-            damage.add(saved.key());
-        }
-        return null;
     }
 
     /** A retention that has ended cannot be set again. */

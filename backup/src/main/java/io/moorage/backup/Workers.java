@@ -1,41 +1,85 @@
 package io.moorage.backup;
 
 import com.google.common.base.Throwables;
+import com.google.common.collect.Iterables;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.StoreLimits;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.ToLongFunction;
 
 /**
- * Threads that copy contents while the caller goes through the keys. Short files are limited by round trips, so several are copied at
- * once. Only two long ones are, because each needs up to 32 MiB. After one task has failed, the remaining ones fail without running.
+ * Threads that copy contents while the caller goes through the keys. Small files are copied in batches. Short files are limited by round
+ * trips, so several are copied at once. Only two long ones are, because each needs up to 32 MiB. After one task has failed, the remaining ones fail without running.
  */
 final class Workers implements AutoCloseable {
     private static final int MAX_AHEAD = 1000;
     private static final int LONG_BYTES = 256 << 10;
 
-    private final ExecutorService shortCopies;
+    private static final int SHORT_THREADS = 16;
+    private static final int BATCH_THREADS = 3;
+    private static final int MAX_BATCH_FILES = 250;
+    private static final int MAX_BATCH_BYTES = 1 << 20;
+
+    private final ExecutorService batchCopies =
+            Executors.newFixedThreadPool(BATCH_THREADS, DaemonThreads.named("backup-batch"));
+    private final ExecutorService shortCopies =
+            Executors.newFixedThreadPool(SHORT_THREADS, DaemonThreads.named("backup-short"));
     private final ExecutorService longCopies = Executors.newFixedThreadPool(2, DaemonThreads.named("backup-long"));
     private final Semaphore ahead = new Semaphore(MAX_AHEAD);
     private final AtomicReference<Exception> failure = new AtomicReference<>();
 
-    /** @param threads for short files */
-    Workers(int threads) {
-        shortCopies = Executors.newFixedThreadPool(threads, DaemonThreads.named("backup-short"));
+    /** Whether a file belongs in a batch, because its content is usually stored inline. */
+    static boolean isSmall(long bytes) {
+        return bytes <= StoreLimits.MAX_INLINE_BYTES;
+    }
+
+    /** Cuts small files into batches of at most 250 files and 1 MiB. */
+    static <T> List<List<T>> batches(List<T> files, ToLongFunction<T> size) {
+        List<List<T>> batches = new ArrayList<>();
+        long bytes = 0;
+        for (T file : files) {
+            bytes += size.applyAsLong(file);
+            if (batches.isEmpty()
+                    || bytes > MAX_BATCH_BYTES
+                    || Iterables.getLast(batches).size() == MAX_BATCH_FILES) {
+                batches.add(new ArrayList<>());
+                bytes = size.applyAsLong(file);
+            }
+            Iterables.getLast(batches).add(file);
+        }
+        return batches;
+    }
+
+    /** Queues a task that copies one of {@link #batches}. Blocks while 1000 tasks are unfinished. */
+    <T> CompletableFuture<T> submitBatch(Callable<T> task) throws InterruptedException {
+        return submit(batchCopies, task);
+    }
+
+    /** Queues a task for a file that its batch could not copy. Never blocks, so that a worker may call it. */
+    <T> CompletableFuture<T> submitRest(Callable<T> task) {
+        return CompletableFuture.supplyAsync(() -> run(task), shortCopies);
     }
 
     /** Queues a task that copies so many bytes. Blocks while 1000 tasks are unfinished. */
     <T> CompletableFuture<T> submit(long bytes, Callable<T> task) throws InterruptedException {
+        return submit(bytes < LONG_BYTES ? shortCopies : longCopies, task);
+    }
+
+    private <T> CompletableFuture<T> submit(Executor threads, Callable<T> task) throws InterruptedException {
         ahead.acquire();
-        return CompletableFuture.supplyAsync(() -> run(task), bytes < LONG_BYTES ? shortCopies : longCopies)
-                .whenComplete((value, thrown) -> ahead.release());
+        return CompletableFuture.supplyAsync(() -> run(task), threads).whenComplete((value, thrown) -> ahead.release());
     }
 
     private <T> T run(Callable<T> task) {
@@ -65,6 +109,7 @@ final class Workers implements AutoCloseable {
     /** Interrupts all tasks. */
     @Override
     public void close() {
+        batchCopies.shutdownNow();
         shortCopies.shutdownNow();
         longCopies.shutdownNow();
     }

@@ -4,19 +4,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.Repository.Access;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.backup.repository.TargetLocation;
 import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.kv.Kv;
+import io.moorage.protocol.BulkCrypto;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreatePin;
+import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.PinKind;
@@ -38,6 +44,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -81,9 +89,16 @@ class VolumeBackupTest {
                         .setValue("ada")
                         .build()),
                 Precondition.getDefaultInstance(),
-                List::of);
+                () -> digests(content));
         photos.put(options, new ByteArrayInputStream(content), content.length, CallOptions.DEFAULT);
         files.put(key, content);
+    }
+
+    private static List<Digest> digests(byte[] content) {
+        return List.of(Digest.newBuilder()
+                .setAlgorithm("sha-256")
+                .setValue(ByteString.copyFrom(BulkCrypto.sha256().digest(content)))
+                .build());
     }
 
     private Repository open() throws IOException {
@@ -99,20 +114,27 @@ class VolumeBackupTest {
                 directory.resolve("repository").toUri().toString(), Optional.empty(), Optional.empty(), Map.of());
     }
 
-    private VolumeBackup.Progress back(Repository repository, String pin) throws Exception {
-        long version = cluster.client()
+    private long pin(String name) {
+        return cluster.client()
                 .submit(
                         photos.volume().group(),
                         Command.newBuilder()
                                 .setVolumeId(photos.volume().id())
                                 .setCreatePin(
-                                        CreatePin.newBuilder().setName(pin).setKind(PinKind.PIN_KIND_SNAPSHOT))
+                                        CreatePin.newBuilder().setName(name).setKind(PinKind.PIN_KIND_SNAPSHOT))
                                 .build(),
                         CallOptions.DEFAULT)
                 .getPin()
                 .getPin()
                 .getVersion();
-        VolumeBackup backup = new VolumeBackup(photos, repository, version, bytesPerSecond, progress -> {});
+    }
+
+    private VolumeBackup.Progress back(Repository repository, String pin) throws Exception {
+        return back(photos, repository, pin);
+    }
+
+    private VolumeBackup.Progress back(VolumeStore source, Repository repository, String pin) throws Exception {
+        VolumeBackup backup = new VolumeBackup(source, repository, pin(pin), bytesPerSecond, progress -> {});
         backup.run(Instant.now(), "main", "kind: Volume\n", List.of());
         return backup.progress();
     }
@@ -171,6 +193,52 @@ class VolumeBackupTest {
         }
     }
 
+    @Test
+    void smallFilesAreCopiedInBatchesOrSinglyIfTheNodeRefusesThem() throws Exception {
+        for (int i = 0; i < 1100; i++) {
+            put("many/" + i, i < 40 ? StoreLimits.MAX_INLINE_BYTES : 20);
+        }
+        Map<String, Integer> calls = new ConcurrentHashMap<>();
+        try (Repository repository = open()) {
+            back(counting(calls, true), repository, "first");
+            assertThat(calls).doesNotContainKey("open");
+            assertThat(calls.get("batches")).isBetween(5, 12);
+            checkRestored(new VolumeRestore(repository, repository.backups().get(0)), "restored", files);
+
+            put("many/1", 30);
+            put("many/2", 31);
+            calls.clear();
+            assertThat(back(counting(calls, false), repository, "second").copiedBytes())
+                    .isEqualTo(61);
+            assertThat(calls).containsEntry("open", 2);
+        }
+    }
+
+    /** Counts the calls of the volume by method. @param knowsBatches false: as a node of an earlier build */
+    private VolumeStore counting(Map<String, Integer> calls, boolean knowsBatches) {
+        return Reflection.newProxy(VolumeStore.class, (proxy, method, arguments) -> {
+            calls.merge(method.getName(), 1, Integer::sum);
+            if (!knowsBatches && method.getName().equals("batches")) {
+                throw new MoorageException(ErrorCode.ERROR_CODE_INVALID_ARGUMENT, "unknown call");
+            }
+            return method.invoke(photos, arguments);
+        });
+    }
+
+    @Test
+    void smallFilesAreReadAsOfTheirVersionAndOnlyUpToALimit() throws Exception {
+        List<String> keys = IntStream.range(0, 20).mapToObj(i -> "file-" + i).toList();
+        for (String key : keys) {
+            put(key, StoreLimits.MAX_INLINE_BYTES);
+        }
+        CallOptions before = CallOptions.DEFAULT.withAsOfVersion(pin("before"));
+        byte[] former = files.get("file-0");
+        put("file-0", 1);
+        assertThat(photos.batches().read(keys, before))
+                .hasSize(16)
+                .containsEntry("file-0", ByteString.copyFrom(former));
+    }
+
     private void checkRestored(VolumeRestore restore, String name, Map<String, byte[]> expected) throws Exception {
         VolumeStore volume = cluster.volume(name);
         VolumeRestore.Progress progress = restore.run(volume, "", each -> {});
@@ -194,6 +262,7 @@ class VolumeBackupTest {
                 assertThat(entry.getContentType()).isEqualTo("text/plain");
                 assertThat(entry.getMetadata(0).getValue()).isEqualTo("ada");
                 found.put(entry.getKey(), TestFiles.get(volume, entry.getKey(), CallOptions.DEFAULT));
+                assertThat(entry.getDigestsList()).isEqualTo(digests(found.get(entry.getKey())));
             }
         }
     }

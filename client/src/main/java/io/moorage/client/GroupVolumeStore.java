@@ -82,6 +82,11 @@ record GroupVolumeStore(
     }
 
     @Override
+    public FileBatches batches() {
+        return new FileBatches(this, calls);
+    }
+
+    @Override
     public VolumeReplication replication() {
         return new VolumeReplication(this, calls);
     }
@@ -103,7 +108,7 @@ record GroupVolumeStore(
                 content -> change(Command.newBuilder().setPut(command(options, content)), effective));
     }
 
-    private static Put.Builder command(PutOptions options, Content content) {
+    static Put.Builder command(PutOptions options, Content content) {
         Put.Builder put = Put.newBuilder()
                 .setKey(options.key())
                 .setContent(content)

@@ -37,6 +37,9 @@ public interface VolumeStore {
     /** The snapshots and other earlier states of this volume. */
     VolumeHistory history();
 
+    /** Reads and writes many small files at a time. */
+    FileBatches batches();
+
     /** The part of this volume in the replication between two sites. */
     VolumeReplication replication();
 

@@ -4,6 +4,7 @@ import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
+import io.moorage.client.FileBatches;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VolumeHistory;
@@ -63,6 +64,11 @@ final class AuthorizedStore implements VolumeStore {
     @Override
     public VolumeHistory history() {
         throw new UnsupportedOperationException("use AuthorizedVolumes.history");
+    }
+
+    @Override
+    public FileBatches batches() {
+        throw new UnsupportedOperationException("only backups use batches");
     }
 
     @Override

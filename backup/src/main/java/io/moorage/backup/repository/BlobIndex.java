@@ -1,5 +1,6 @@
 package io.moorage.backup.repository;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HexFormat;
@@ -7,10 +8,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where the blobs of a repository are. A hash table in arrays, because a repository may have millions: each takes about 50 bytes. Its
+ * Where the blobs of a repository are. A hash table in {@link IndexMemory}, because there may be millions: each takes 48 to 96 bytes. Its
  * type and the first 128 bits of its SHA-256 identify a blob. As in restic, a tree and a file with the same bytes are two blobs. Thread-safe.
  */
-final class BlobIndex {
+final class BlobIndex implements AutoCloseable {
     /**
      * Where a blob is.
      *
@@ -19,13 +20,18 @@ final class BlobIndex {
      */
     record Location(String pack, int offset, int length, int rawLength) {}
 
-    private static final int FIELDS = 4;
+    /** A slot has the two halves of the id, then the fields of the location. Packs count from 1; 0 means not stored yet. */
     private static final int SLOT_BYTES = 32;
-    /** A larger index would take the memory that everything else in this process needs. */
-    private static final int MAX_SHARE_OF_MEMORY = 6;
 
-    private long[] ids = new long[2 * 1024];
-    private int[] places = new int[FIELDS * 1024];
+    private static final int LOW = 8;
+    private static final int PACK = 16;
+    private static final int OFFSET = 20;
+    private static final int LENGTH = 24;
+    private static final int RAW_LENGTH = 28;
+    /** The largest power of two that a buffer can have: 22 million blobs. */
+    private static final int MAX_BYTES = 1 << 30;
+
+    private IndexMemory table = new IndexMemory(1024 * SLOT_BYTES);
     /** Places of marked blobs. Valid until a blob is added. */
     private final BitSet marked = new BitSet();
     /** Places of walked trees. A mark does not imply this: marking a file marks a tree with the same bytes. */
@@ -36,16 +42,16 @@ final class BlobIndex {
 
     /** Adds a blob that is being stored; returns false if it is known already. */
     synchronized boolean add(BlobType type, String blob) {
-        int slot = slot(type, blob);
-        if (isUsed(slot)) {
+        if (isUsed(table.bytes(), slot(type, blob))) {
             return false;
         }
-        ids[2 * slot] = high(type, blob);
-        ids[2 * slot + 1] = low(blob);
-        size++;
-        if (3 * size > ids.length) {
+        // At most two thirds of the slots are used.
+        if (size >= table.bytes().capacity() / SLOT_BYTES / 3 * 2) {
             grow();
         }
+        int start = SLOT_BYTES * slot(type, blob);
+        table.bytes().putLong(start, high(type, blob)).putLong(start + LOW, low(blob));
+        size++;
         return true;
     }
 
@@ -54,11 +60,12 @@ final class BlobIndex {
         packs.add(pack);
         for (PackedBlob blob : blobs) {
             add(blob.type(), blob.id());
-            int place = FIELDS * slot(blob.type(), blob.id());
-            places[place] = packs.size();
-            places[place + 1] = blob.offset();
-            places[place + 2] = blob.length();
-            places[place + 3] = blob.rawLength();
+            int start = SLOT_BYTES * slot(blob.type(), blob.id());
+            table.bytes()
+                    .putInt(start + PACK, packs.size())
+                    .putInt(start + OFFSET, blob.offset())
+                    .putInt(start + LENGTH, blob.length())
+                    .putInt(start + RAW_LENGTH, blob.rawLength());
         }
     }
 
@@ -68,17 +75,21 @@ final class BlobIndex {
     }
 
     synchronized Optional<Location> find(BlobType type, String blob) {
-        int slot = slot(type, blob);
-        int place = FIELDS * slot;
-        return isUsed(slot) && places[place] > 0
+        ByteBuffer slots = table.bytes();
+        int start = SLOT_BYTES * slot(type, blob);
+        int pack = slots.getInt(start + PACK);
+        return pack > 0
                 ? Optional.of(new Location(
-                        packs.get(places[place] - 1), places[place + 1], places[place + 2], places[place + 3]))
+                        packs.get(pack - 1),
+                        slots.getInt(start + OFFSET),
+                        slots.getInt(start + LENGTH),
+                        slots.getInt(start + RAW_LENGTH)))
                 : Optional.empty();
     }
 
     /** Forgets where a blob is, because it cannot be read there. */
     synchronized void forget(PackedBlob blob) {
-        places[FIELDS * slot(blob.type(), blob.id())] = 0;
+        table.bytes().putInt(SLOT_BYTES * slot(blob.type(), blob.id()) + PACK, 0);
     }
 
     /** Whether a blob is to be read from this pack; another one may have it too. */
@@ -97,7 +108,7 @@ final class BlobIndex {
 
     /** Marks a blob, and returns whether it was not marked as a tree before. */
     synchronized boolean markTree(String blob) {
-        int slot = slot(isUsed(slot(BlobType.TREE, blob)) ? BlobType.TREE : BlobType.DATA, blob);
+        int slot = slot(isUsed(table.bytes(), slot(BlobType.TREE, blob)) ? BlobType.TREE : BlobType.DATA, blob);
         boolean isNew = !walked.get(slot);
         walked.set(slot);
         mark(blob);
@@ -114,42 +125,44 @@ final class BlobIndex {
 
     /** Returns where the blob is in the table, or the free place that it would get. */
     private int slot(BlobType type, String blob) {
-        return slot(high(type, blob), low(blob));
+        return slot(table.bytes(), high(type, blob), low(blob));
     }
 
-    private int slot(long high, long low) {
-        int mask = ids.length / 2 - 1;
+    private static int slot(ByteBuffer slots, long high, long low) {
+        int mask = slots.capacity() / SLOT_BYTES - 1;
         int slot = (int) low & mask;
-        while (isUsed(slot) && (ids[2 * slot] != high || ids[2 * slot + 1] != low)) {
+        while (isUsed(slots, slot)
+                && (slots.getLong(SLOT_BYTES * slot) != high || slots.getLong(SLOT_BYTES * slot + LOW) != low)) {
             slot = slot + 1 & mask;
         }
         return slot;
     }
 
-    private boolean isUsed(int slot) {
-        return ids[2 * slot] != 0 || ids[2 * slot + 1] != 0;
+    private static boolean isUsed(ByteBuffer slots, int slot) {
+        return slots.getLong(SLOT_BYTES * slot) != 0 || slots.getLong(SLOT_BYTES * slot + LOW) != 0;
     }
 
     private void grow() {
-        long bytes = (long) SLOT_BYTES * ids.length;
-        long limit = Runtime.getRuntime().maxMemory() / MAX_SHARE_OF_MEMORY;
-        if (bytes > limit) {
-            throw new IllegalStateException("the repository has more than " + size
-                    + " blobs, whose index needs " + (bytes >> 20) + " MiB; " + (limit >> 20)
-                    + " MiB are allowed: give this process more memory, or use another repository for some volumes");
+        ByteBuffer old = table.bytes();
+        if (old.capacity() == MAX_BYTES) {
+            throw new IllegalStateException(
+                    "the repository has " + size + " blobs (small files, or pieces of large ones), which is"
+                            + " the limit; keep fewer backups, or use another repository for some volumes");
         }
-        long[] oldIds = ids;
-        int[] oldPlaces = places;
-        ids = new long[2 * oldIds.length];
-        places = new int[2 * oldPlaces.length];
-        for (int old = 0; old < oldIds.length / 2; old++) {
-            if (oldIds[2 * old] != 0 || oldIds[2 * old + 1] != 0) {
-                int slot = slot(oldIds[2 * old], oldIds[2 * old + 1]);
-                ids[2 * slot] = oldIds[2 * old];
-                ids[2 * slot + 1] = oldIds[2 * old + 1];
-                System.arraycopy(oldPlaces, FIELDS * old, places, FIELDS * slot, FIELDS);
+        IndexMemory larger = new IndexMemory(2 * old.capacity());
+        for (int start = 0; start < old.capacity(); start += SLOT_BYTES) {
+            if (isUsed(old, start / SLOT_BYTES)) {
+                int slot = slot(larger.bytes(), old.getLong(start), old.getLong(start + LOW));
+                larger.bytes().put(SLOT_BYTES * slot, old, start, SLOT_BYTES);
             }
         }
+        table.close();
+        table = larger;
+    }
+
+    @Override
+    public synchronized void close() {
+        table.close();
     }
 
     private static long high(BlobType type, String blob) {

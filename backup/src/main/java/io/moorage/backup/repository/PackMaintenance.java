@@ -139,7 +139,12 @@ public final class PackMaintenance {
 
     /** Returns the packs that the new index lists. */
     private Set<String> replaceIndex(Predicate<PackedBlob> isNeeded) throws IOException {
-        BlobIndex copied = new BlobIndex();
+        try (BlobIndex copied = new BlobIndex()) {
+            return replaceIndex(isNeeded, copied);
+        }
+    }
+
+    private Set<String> replaceIndex(Predicate<PackedBlob> isNeeded, BlobIndex copied) throws IOException {
         PackWriter writer = new PackWriter(repository, files, copied);
         Set<String> listed = new HashSet<>();
         forEachPack(pack -> {

@@ -8,7 +8,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -229,7 +228,7 @@ public final class Repository implements Closeable {
 
     /** Returns the backups, oldest first. Omits those that other processes have added since the repository was opened. */
     public synchronized List<StoredBackup> backups() {
-        return backups.stream().sorted(Comparator.comparing(StoredBackup::at)).toList();
+        return backups.stream().sorted(StoredBackup.OLDEST_FIRST).toList();
     }
 
     /** Deletes a backup. Its data stays until {@link PackMaintenance#removeUnmarked} removes it. */
@@ -251,7 +250,8 @@ public final class Repository implements Closeable {
     public void close() throws IOException {
         // A deadline interrupts the backup, and targets refuse the requests of an interrupted thread.
         boolean wasInterrupted = Thread.interrupted();
-        try (target) {
+        try (target;
+                index) {
             if (lock != null) {
                 saveProgress();
                 lock.close();

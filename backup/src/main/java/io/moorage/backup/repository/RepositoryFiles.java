@@ -2,7 +2,9 @@ package io.moorage.backup.repository;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdInputStream;
+import com.google.common.primitives.Bytes;
 import com.google.common.util.concurrent.Striped;
 import io.moorage.protocol.BulkCrypto;
 import java.io.ByteArrayInputStream;
@@ -28,6 +30,9 @@ record RepositoryFiles(Target target, RepositoryKey key) {
     private static final byte COMPRESSED = 2;
     /** By URL. The first run of a schedule starts several backups at once, of which only one may create the master key. */
     private static final Striped<Lock> CREATIONS = Striped.lazyWeakLock(1024);
+
+    /** Looking up a digest takes as long as hashing a small file. */
+    private static final ThreadLocal<MessageDigest> DIGESTS = ThreadLocal.withInitial(BulkCrypto::sha256);
 
     /** @throws RepositoryException if there is no repository, or it has another password */
     static RepositoryFiles open(Target target, String password) throws IOException {
@@ -85,7 +90,7 @@ record RepositoryFiles(Target target, RepositoryKey key) {
 
     /** Returns the name of a file or blob with this content. */
     static String sha256(byte[] content, int length) {
-        MessageDigest digest = BulkCrypto.sha256();
+        MessageDigest digest = DIGESTS.get();
         digest.update(content, 0, length);
         return HexFormat.of().formatHex(digest.digest());
     }
@@ -104,9 +109,10 @@ record RepositoryFiles(Target target, RepositoryKey key) {
         }
     }
 
-    /** Writes a JSON file, and returns its name within the directory. */
+    /** Writes a compressed JSON file, and returns its name within the directory. */
     String write(String directory, Object content) throws IOException {
-        byte[] encrypted = key.encrypt(JSON.writeValueAsBytes(content));
+        byte[] encrypted =
+                key.encrypt(Bytes.concat(new byte[] {COMPRESSED}, Zstd.compress(JSON.writeValueAsBytes(content))));
         String name = sha256(encrypted, encrypted.length);
         target.write(directory + "/" + name, encrypted);
         return name;

@@ -21,7 +21,7 @@ import org.bouncycastle.crypto.params.KeyParameter;
 
 /**
  * Encrypts and authenticates the content of a repository: AES-256 in counter mode, and Poly1305-AES (Bernstein, 2005). A repository has
- * one random master key, which is stored encrypted with keys derived from passwords. Immutable.
+ * one random master key, which is stored encrypted with keys derived from passwords. Thread-safe.
  */
 final class RepositoryKey {
     /** Bytes that encryption adds: a random initialization vector before, and the authentication code behind. */
@@ -35,15 +35,27 @@ final class RepositoryKey {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final SecureRandom RANDOM = new SecureRandom();
 
+    /** Looking up a cipher takes longer than encrypting a small file. */
+    private static final ThreadLocal<Cipher> KEY_STREAMS =
+            ThreadLocal.withInitial(() -> BulkCrypto.cipher("AES/CTR/NoPadding"));
+
     private final SecretKeySpec encryption;
     private final SecretKeySpec nonceKey;
     private final byte[] authentication;
+    /** Guarded by its own monitor. */
+    private final Cipher nonces;
 
     /** @param bytes 32 for encryption, 16 for the nonce of the authentication, 16 for the authentication */
     private RepositoryKey(byte[] bytes) {
         this.encryption = new SecretKeySpec(bytes, 0, 32, "AES");
         this.nonceKey = new SecretKeySpec(bytes, 32, HALF, "AES");
         this.authentication = Arrays.copyOfRange(bytes, 48, BYTES);
+        try {
+            this.nonces = Cipher.getInstance("AES/ECB/NoPadding");
+            nonces.init(Cipher.ENCRYPT_MODE, nonceKey);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     static RepositoryKey random() {
@@ -138,7 +150,7 @@ final class RepositoryKey {
     /** Encrypts or decrypts, which is the same operation in counter mode. */
     private void applyKeyStream(byte[] vector, byte[] input, int offset, int length, byte[] output, int outputOffset) {
         try {
-            Cipher cipher = BulkCrypto.cipher("AES/CTR/NoPadding");
+            Cipher cipher = KEY_STREAMS.get();
             cipher.init(Cipher.ENCRYPT_MODE, encryption, new IvParameterSpec(vector));
             cipher.doFinal(input, offset, length, output, outputOffset);
         } catch (GeneralSecurityException e) {
@@ -150,9 +162,9 @@ final class RepositoryKey {
     private byte[] authenticate(byte[] data, int offset, int length) {
         byte[] key = Arrays.copyOf(authentication, 2 * HALF);
         try {
-            Cipher nonce = Cipher.getInstance("AES/ECB/NoPadding");
-            nonce.init(Cipher.ENCRYPT_MODE, nonceKey);
-            nonce.doFinal(data, offset, HALF, key, HALF);
+            synchronized (nonces) {
+                nonces.doFinal(data, offset, HALF, key, HALF);
+            }
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(e);
         }

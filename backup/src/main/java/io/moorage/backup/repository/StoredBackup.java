@@ -4,8 +4,10 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.google.common.primitives.Longs;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -29,6 +31,13 @@ public record StoredBackup(
         String username,
         List<String> tags,
         @JsonProperty("program_version") String program) {
+    /** Tag: version of the volume. */
+    public static final String VERSION = "version";
+
+    /** A group's time stands still after a clock was set back, so backups of different states may have the same time. */
+    static final Comparator<StoredBackup> OLDEST_FIRST = Comparator.comparing(StoredBackup::at)
+            .thenComparing(backup -> backup.tag(VERSION).map(Longs::tryParse).orElse(0L));
+
     public StoredBackup {
         paths = paths == null ? List.of() : List.copyOf(paths);
         tags = tags == null ? List.of() : List.copyOf(tags);

@@ -113,6 +113,19 @@ class RepositoryTest {
     }
 
     @Test
+    void backupsOfTheSameTimeAreOrderedByVersion() throws IOException {
+        try (Repository repository = open(Access.APPEND)) {
+            for (String version : List.of("10", "100", "9")) {
+                repository.saveBackup(new StoredBackup(
+                        null, "2026-12-24T18:00:00Z", "", List.of(), "", "", List.of("version=" + version), ""));
+            }
+            assertThat(repository.backups())
+                    .extracting(backup -> backup.tag("version").orElseThrow())
+                    .containsExactly("9", "10", "100");
+        }
+    }
+
+    @Test
     void failedBackupIsResumedAndAFullTargetCanBeRead() throws IOException {
         target.refuse("config");
         assertThatThrownBy(() -> backUp(1)).hasMessage("refused");

@@ -21,6 +21,8 @@ import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReadConcern;
+import io.moorage.protocol.v1.ReadContentsRequest;
+import io.moorage.protocol.v1.ReadContentsResponse;
 import io.moorage.protocol.v1.ReadHistoryRequest;
 import io.moorage.protocol.v1.ReadHistoryResponse;
 import io.moorage.protocol.v1.ReadLeaseRequest;
@@ -42,6 +44,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
@@ -93,29 +96,102 @@ public final class GroupCalls implements AutoCloseable {
 
     /** Applies a command once. @throws MoorageException also if the group refuses the command */
     public Result submit(GroupId group, Command command, CallOptions options) {
-        ClientSession session = options.idempotencyKey()
-                .map(ClientSession::new)
-                .orElseGet(() -> sessions.computeIfAbsent(group, id -> new ClientSession()));
+        ClientSession session = options.idempotencyKey().map(ClientSession::new).orElseGet(() -> session(group));
         try (ClientSession.Request request = session.begin()) {
-            Supplier<Call.Builder> call = () -> Call.newBuilder()
-                    .setSubmit(SubmitRequest.newBuilder()
-                            .setGroupId(group.toBytes())
-                            .setCommand(command.toBuilder().setRequest(request.nextAttempt())));
-            Result result = onLeader(group, options, request::uncertain, call)
-                    .getSubmit()
-                    .getResult();
-            sawVersion(group, result.getVersion());
-            if (result.hasFailure()) {
-                throw new MoorageException(
-                        result.getFailure().getCode(),
-                        result.getFailure().getMessage(),
-                        result.getFailure().getCurrentVersion(),
-                        false,
-                        Duration.ZERO,
-                        null);
-            }
-            return result;
+            return result(
+                    group, onLeader(group, options, request::uncertain, () -> submission(group, command, request)));
         }
+    }
+
+    /**
+     * Applies each command once, in no particular order. Sends all of them together, so that they share log entries. Commands that
+     * get no answer or an error that way are then retried one by one.
+     *
+     * @param commands all but their volume
+     * @param options without an idempotency key; the deadline applies to each command
+     * @param onFailure takes the failure of a command and its index; may throw to end the call
+     */
+    public void submitAll(
+            VolumeRef volume,
+            List<Command.Builder> commands,
+            CallOptions options,
+            ObjIntConsumer<MoorageException> onFailure) {
+        GroupId group = volume.group();
+        CallOptions effective = options.withDefaultConsistency(volume.consistency());
+        List<ClientSession.Request> requests = new ArrayList<>();
+        List<Supplier<Call.Builder>> submissions = new ArrayList<>();
+        try {
+            for (Command.Builder each : commands) {
+                Command command =
+                        each.setVolumeId(volume.id()).setFence(options.fence()).build();
+                ClientSession.Request request = session(group).begin();
+                requests.add(request);
+                submissions.add(() -> submission(group, command, request));
+            }
+            Answer[] answers = attemptAll(group, submissions, requests);
+            for (int i = 0; i < answers.length; i++) {
+                try {
+                    result(
+                            group,
+                            answers[i] != null
+                                    ? answers[i]
+                                    : onLeader(group, effective, requests.get(i)::uncertain, submissions.get(i)));
+                } catch (MoorageException e) {
+                    onFailure.accept(e, i);
+                }
+            }
+        } finally {
+            requests.forEach(ClientSession.Request::close);
+        }
+    }
+
+    /** Makes one attempt of each command at the known leader. The answers of failed attempts are null. */
+    private Answer[] attemptAll(
+            GroupId group, List<Supplier<Call.Builder>> submissions, List<ClientSession.Request> requests) {
+        Answer[] answers = new Answer[submissions.size()];
+        leader(group).ifPresent(leader -> {
+            List<Supplier<Answer>> pending = calls.callAll(
+                    leader.getServiceAddress(),
+                    submissions.stream().map(Supplier::get).toList(),
+                    ATTEMPT_NANOS,
+                    () -> isReplaced(group, leader));
+            for (int i = 0; i < answers.length; i++) {
+                try {
+                    answers[i] = pending.get(i).get();
+                } catch (CallFailure e) {
+                    if (!e.detail().getNotApplied()) {
+                        requests.get(i).uncertain();
+                    }
+                }
+            }
+        });
+        return answers;
+    }
+
+    private ClientSession session(GroupId group) {
+        return sessions.computeIfAbsent(group, id -> new ClientSession());
+    }
+
+    private static Call.Builder submission(GroupId group, Command command, ClientSession.Request request) {
+        return Call.newBuilder()
+                .setSubmit(SubmitRequest.newBuilder()
+                        .setGroupId(group.toBytes())
+                        .setCommand(command.toBuilder().setRequest(request.nextAttempt())));
+    }
+
+    private Result result(GroupId group, Answer answer) {
+        Result result = answer.getSubmit().getResult();
+        sawVersion(group, result.getVersion());
+        if (result.hasFailure()) {
+            throw new MoorageException(
+                    result.getFailure().getCode(),
+                    result.getFailure().getMessage(),
+                    result.getFailure().getCurrentVersion(),
+                    false,
+                    Duration.ZERO,
+                    null);
+        }
+        return result;
     }
 
     /**
@@ -128,6 +204,17 @@ public final class GroupCalls implements AutoCloseable {
         request.setGroupId(group.toBytes()).setConcern(concern(group, options));
         return read(
                 group, options, Call.newBuilder().setStat(request), Answer::getStat, StatResponse::getAppliedVersion);
+    }
+
+    /** Reads the inline contents of keys. @param request all but its group and concern */
+    public ReadContentsResponse readContents(GroupId group, ReadContentsRequest.Builder request, CallOptions options) {
+        request.setGroupId(group.toBytes()).setConcern(concern(group, options));
+        return read(
+                group,
+                options,
+                Call.newBuilder().setReadContents(request),
+                Answer::getReadContents,
+                ReadContentsResponse::getAppliedVersion);
     }
 
     /** Reads a page of keys. @param request all but its group and concern */

@@ -23,6 +23,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * Multiplexes small calls to each node over one bidirectional stream ({@code StoreService.Converse}), which costs a
@@ -67,10 +68,38 @@ final class NodeCalls implements AutoCloseable {
      * @throws CallFailure if the node refuses the call, cannot be reached, or does not answer in time
      */
     Answer call(String address, Call.Builder call, long timeoutNanos, BooleanSupplier isFutile) {
-        call.setTimeoutMs((int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(timeoutNanos)));
+        call.setTimeoutMs(timeoutMs(timeoutNanos));
         long began = System.nanoTime();
         Stream stream = stream(address);
-        Sent sent = stream.send(call);
+        Sent sent = stream.enqueue(call);
+        stream.startSending();
+        return answer(address, stream, sent, began, timeoutNanos, isFutile);
+    }
+
+    /**
+     * Sends calls in as few messages as possible, without waiting.
+     *
+     * @return for each call, an action that waits for its answer as {@link #call} does. Run all of them
+     */
+    List<Supplier<Answer>> callAll(
+            String address, List<Call.Builder> calls, long timeoutNanos, BooleanSupplier isFutile) {
+        long began = System.nanoTime();
+        Stream stream = stream(address);
+        List<Supplier<Answer>> answers = new ArrayList<>();
+        for (Call.Builder call : calls) {
+            Sent sent = stream.enqueue(call.setTimeoutMs(timeoutMs(timeoutNanos)));
+            answers.add(() -> answer(address, stream, sent, began, timeoutNanos, isFutile));
+        }
+        stream.startSending();
+        return answers;
+    }
+
+    private static int timeoutMs(long nanos) {
+        return (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(nanos));
+    }
+
+    private static Answer answer(
+            String address, Stream stream, Sent sent, long began, long timeoutNanos, BooleanSupplier isFutile) {
         try {
             Answer answer = await(sent, began + timeoutNanos, isFutile);
             if (answer.hasError()) {
@@ -161,26 +190,23 @@ final class NodeCalls implements AutoCloseable {
             return state == State.BROKEN;
         }
 
-        Sent send(Call.Builder call) {
-            long id;
+        /** Queues a call for the next {@link #startSending}. Its answer has failed already if there is no room. */
+        synchronized Sent enqueue(Call.Builder call) {
+            long id = nextId++;
             CompletableFuture<Answer> answer = new CompletableFuture<>();
-            synchronized (this) {
-                if (state == State.BROKEN) {
-                    throw new CallFailure(unavailable("the connection was lost", true));
-                }
-                if (queue.size() >= MAX_WAITING) {
-                    throw new CallFailure(ErrorDetail.newBuilder()
-                            .setCode(ErrorCode.ERROR_CODE_SLOW_DOWN)
-                            .setMessage(queue.size() + " calls wait to be sent to the node")
-                            .setRetryAfterMs(200)
-                            .setNotApplied(true)
-                            .build());
-                }
-                id = nextId++;
+            if (state == State.BROKEN) {
+                answer.completeExceptionally(new CallFailure(unavailable("the connection was lost", true)));
+            } else if (queue.size() >= MAX_WAITING) {
+                answer.completeExceptionally(new CallFailure(ErrorDetail.newBuilder()
+                        .setCode(ErrorCode.ERROR_CODE_SLOW_DOWN)
+                        .setMessage(queue.size() + " calls wait to be sent to the node")
+                        .setRetryAfterMs(200)
+                        .setNotApplied(true)
+                        .build()));
+            } else {
                 outstanding.put(id, answer);
                 queue.add(call.setId(id).build());
             }
-            startSending();
             return new Sent(id, answer);
         }
 
@@ -190,7 +216,7 @@ final class NodeCalls implements AutoCloseable {
             return queue.removeIf(call -> call.getId() == id);
         }
 
-        private void startSending() {
+        void startSending() {
             boolean alone;
             synchronized (this) {
                 if (state != State.IDLE || queue.isEmpty()) {

@@ -6,18 +6,24 @@ import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.moorage.client.CallOptions;
+import io.moorage.client.VolumeRef;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AnswerBatch;
 import io.moorage.protocol.v1.AwaitResponse;
 import io.moorage.protocol.v1.Call;
 import io.moorage.protocol.v1.CallBatch;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.DescribeRequest;
 import io.moorage.protocol.v1.DescribeResponse;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.NodeServiceGrpc;
+import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.protocol.v1.RequestId;
 import io.moorage.protocol.v1.Role;
 import io.moorage.protocol.v1.StoreServiceGrpc;
 import java.io.IOException;
@@ -26,8 +32,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,7 +56,11 @@ class GroupCallsTest {
         final int number;
         final Server server;
         final AtomicInteger received = new AtomicInteger();
+        final List<Command> commands = new CopyOnWriteArrayList<>();
         volatile long delayMs;
+        /** Whether the first attempt of each command with an even request number ends with an unknown outcome. */
+        volatile boolean losesAnswers;
+
         volatile boolean hangs;
 
         Node(int number) throws IOException {
@@ -80,7 +92,11 @@ class GroupCallsTest {
                     received.addAndGet(batch.getCallsCount());
                     if (!hangs) {
                         CompletableFuture.delayedExecutor(delayMs, TimeUnit.MILLISECONDS)
-                                .execute(() -> batch.getCallsList().forEach(call -> observer.onNext(answer(call))));
+                                .execute(() -> {
+                                    synchronized (observer) {
+                                        batch.getCallsList().forEach(call -> observer.onNext(answer(call)));
+                                    }
+                                });
                     }
                 }
 
@@ -93,9 +109,22 @@ class GroupCallsTest {
         }
 
         private AnswerBatch answer(Call call) {
-            return AnswerBatch.newBuilder()
-                    .addAnswers(Answer.newBuilder().setId(call.getId()).setAwait(AwaitResponse.getDefaultInstance()))
-                    .build();
+            Answer.Builder answer =
+                    Answer.newBuilder().setId(call.getId()).setAwait(AwaitResponse.getDefaultInstance());
+            if (call.hasSubmit()) {
+                Command command = call.getSubmit().getCommand();
+                commands.add(command);
+                RequestId request = command.getRequest();
+                if (losesAnswers && request.getSequence() % 2 == 0 && request.getAttempt() == 0) {
+                    answer.getErrorBuilder().setCode(ErrorCode.ERROR_CODE_UNAVAILABLE);
+                } else if (command.getPut().getKey().equals("refused")) {
+                    answer.getSubmitBuilder()
+                            .getResultBuilder()
+                            .getFailureBuilder()
+                            .setMessage("over the quota");
+                }
+            }
+            return AnswerBatch.newBuilder().addAnswers(answer).build();
         }
 
         private String address() {
@@ -144,6 +173,26 @@ class GroupCallsTest {
         term = 2;
         calls.await(GROUP, 2, OPTIONS);
         assertThat(nodes.get(1).received).hasValue(1);
+    }
+
+    @Test
+    void commandsOfABatchAreRetriedUnderTheirOwnNumbers() {
+        nodes.get(0).losesAnswers = true;
+        List<Command.Builder> batch = Stream.of("a", "b", "refused", "d")
+                .map(key -> Command.newBuilder().setPut(Put.newBuilder().setKey(key)))
+                .toList();
+        List<String> failures = new ArrayList<>();
+        calls.submitAll(
+                new VolumeRef("v", GROUP, 1, Consistency.CONSISTENCY_QUORUM),
+                batch,
+                CallOptions.DEFAULT,
+                (failure, index) -> failures.add(index + ": " + failure.getMessage()));
+        assertThat(failures).containsExactly("2: over the quota");
+        assertThat(nodes.get(0).commands)
+                .extracting(
+                        each -> each.getPut().getKey() + " " + each.getRequest().getSequence() + "."
+                                + each.getRequest().getAttempt())
+                .containsExactly("a 1.0", "b 2.0", "refused 3.0", "d 4.0", "b 2.1", "d 4.1");
     }
 
     @Test

@@ -203,7 +203,10 @@ public final class BackupReconciler implements Reconciler<Backup> {
         return status.observedGeneration(generation)
                 .conditions(conditions.list())
                 .backupId(copied.backup().id())
-                .version(copied.backup().tag("version").map(Long::valueOf).orElse(null))
+                .version(copied.backup()
+                        .tag(StoredBackup.VERSION)
+                        .map(Long::valueOf)
+                        .orElse(null))
                 .entries(progress.entries())
                 .size(new Quantity(size))
                 .copiedBytes(progress.copiedBytes())
@@ -259,10 +262,10 @@ public final class BackupReconciler implements Reconciler<Backup> {
                 version,
                 Quantity.getAmountInBytes(backup.getSpec().bytesPerSecond()).doubleValue(),
                 progress -> onProgress.accept(progress.entries() + " entries ("
-                        + ByteSize.formatQuantity(progress.bytes()) + ") are saved, of which "
+                        + ByteSize.formatQuantity(progress.bytes()) + ") are listed so far, of which "
                         + ByteSize.formatQuantity(progress.copiedBytes()) + " were read"));
         List<String> tags = new ArrayList<>(List.of(
-                "version=" + version,
+                StoredBackup.VERSION + "=" + version,
                 RepositoryMaintenance.VOLUME_UID_TAG + "="
                         + state.resource().getMetadata().getUid()));
         Optional.ofNullable(CustomResources.annotations(backup).get(ScheduledBackupReconciler.SCHEDULE))

@@ -16,12 +16,15 @@ import java.util.function.Consumer;
 
 /**
  * Copies volumes to and from repositories in the background, two at a time; others wait. What an operator does not finish, the next one
- * begins again, and finds what was copied. Thread-safe.
+ * begins again, and finds what was copied. The maintenance of repositories has two threads of its own: behind copies, which may take
+ * a day each, it would extend object locks too late. Thread-safe.
  */
 public final class CopyTasks implements AutoCloseable {
     private static final int THREADS = 2;
 
     private final ExecutorService executor = Executors.newFixedThreadPool(THREADS, DaemonThreads.named("copies"));
+    private final ExecutorService maintenance =
+            Executors.newFixedThreadPool(THREADS, DaemonThreads.named("repositories"));
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("copy-pins"));
     /** By the UID of the resource that asks for it. */
@@ -35,7 +38,7 @@ public final class CopyTasks implements AutoCloseable {
 
     /** A copy that runs, waits or has ended. */
     static final class CopyTask {
-        private volatile String progress = "waits until another copy has ended";
+        private volatile String progress = "is queued; " + THREADS + " copies run at a time";
         private volatile Future<?> future;
         private final long createdNanos = System.nanoTime();
 
@@ -71,8 +74,17 @@ public final class CopyTasks implements AutoCloseable {
     }
 
     void start(String uid, Copy copy) {
+        start(executor, uid, copy);
+    }
+
+    /** Starts work on a repository that does not wait for copies. */
+    void startMaintenance(String uid, Copy work) {
+        start(maintenance, uid, work);
+    }
+
+    private void start(ExecutorService threads, String uid, Copy copy) {
         CopyTask task = new CopyTask();
-        task.future = executor.submit(() -> {
+        task.future = threads.submit(() -> {
             task.progress = "has begun";
             copy.run(progress -> task.progress = progress);
             return null;
@@ -98,6 +110,7 @@ public final class CopyTasks implements AutoCloseable {
     @Override
     public void close() {
         executor.shutdownNow();
+        maintenance.shutdownNow();
         timer.shutdownNow();
     }
 }

@@ -99,10 +99,10 @@ final class RepositoryMaintenance {
         boolean isIdle = status.lastScheduleTime().equals(status.lastSuccessfulTime());
         if (!wasLocked && days >= (isIdle ? 1 : MAX_POSTPONED_DAYS)) {
             startByUid.put(uid, now);
-            tasks.start(uid, summary -> summary.accept(run(schedule, previous, now)));
+            tasks.startMaintenance(uid, summary -> summary.accept(run(schedule, previous, now)));
         } else if (days >= 1 && !today.equals(extensionDayByUid.get(uid)) && hasStoredBackup) {
             extensionDayByUid.put(uid, today);
-            tasks.start(uid, summary -> extendObjectLocks(schedule, previous, now));
+            tasks.startMaintenance(uid, summary -> extendObjectLocks(schedule, previous, now));
         }
     }
 

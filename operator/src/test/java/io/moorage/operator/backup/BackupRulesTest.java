@@ -9,6 +9,7 @@ import io.moorage.operator.common.CronSchedule;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -36,6 +37,17 @@ class BackupRulesTest {
             CopyTasks.CopyTask task = tasks.find("uid").orElseThrow();
             await().until(task::isDone);
             assertThat(task.failure()).containsInstanceOf(UnsatisfiedLinkError.class);
+        }
+    }
+
+    @Test
+    void objectLocksAreExtendedWhileCopiesOccupyAllTheirThreads() {
+        try (CopyTasks tasks = new CopyTasks()) {
+            for (int i = 0; i < 10; i++) {
+                tasks.start("backup-" + i, progress -> new CountDownLatch(1).await());
+            }
+            tasks.startMaintenance("schedule", progress -> {});
+            await().until(tasks.find("schedule").orElseThrow()::isDone);
         }
     }
 

@@ -27,6 +27,8 @@ import io.moorage.protocol.v1.ListVersionsRequest;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.ReadConcern;
+import io.moorage.protocol.v1.ReadContentsRequest;
+import io.moorage.protocol.v1.ReadContentsResponse;
 import io.moorage.protocol.v1.ReadHistoryRequest;
 import io.moorage.protocol.v1.ReadHistoryResponse;
 import io.moorage.protocol.v1.ReadLeaseRequest;
@@ -84,6 +86,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
             return switch (call.getCallCase()) {
                 case SUBMIT -> submit(call.getSubmit(), deadline);
                 case STAT -> stat(call.getStat(), deadline);
+                case READ_CONTENTS -> readContents(call.getReadContents(), deadline);
                 case LIST -> list(call.getList(), deadline);
                 case LIST_VOLUMES -> listVolumes(call.getListVolumes(), deadline);
                 case CHANGES -> feed.changes(call.getChanges(), deadline);
@@ -183,6 +186,19 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
             });
             return Answer.newBuilder().setStat(response);
         });
+    }
+
+    private CompletableFuture<Answer.Builder> readContents(ReadContentsRequest request, long deadline) {
+        ReadConcern concern = request.getConcern();
+        return read(
+                request.getGroupId(),
+                concern,
+                deadline,
+                view -> Answer.newBuilder()
+                        .setReadContents(ReadContentsResponse.newBuilder()
+                                .putAllContents(view.contents(
+                                        request.getVolumeId(), request.getKeysList(), concern.getAsOfVersion()))
+                                .setAppliedVersion(view.version())));
     }
 
     private static Optional<Entry> find(StoreView view, StatRequest request, StatResponse.Builder response) {

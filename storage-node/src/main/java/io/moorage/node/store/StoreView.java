@@ -32,7 +32,9 @@ import io.moorage.protocol.v1.Volume;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -281,6 +283,34 @@ public final class StoreView implements AutoCloseable {
                 extent.getIdHigh(),
                 volume);
         return Optional.of(UnsafeByteOperations.unsafeWrap(bytes, extent.getOffset(), extent.getLength()));
+    }
+
+    /**
+     * Reads the contents of those entries that are one inline extent, until they have 1 MiB.
+     *
+     * @param asOf an older version, which must be retained; 0: this state
+     * @throws Refusal VOLUME_NOT_FOUND, COMPACTED, INVALID_ARGUMENT
+     */
+    public Map<String, ByteString> contents(long volume, List<String> keys, long asOf) {
+        if (keys.size() > 1000) {
+            throw Refusal.invalid("keys has " + keys.size() + " items; at most 1000 are allowed");
+        }
+        requireVolume(volume);
+        Map<String, ByteString> contents = new LinkedHashMap<>();
+        long bytes = 0;
+        try (EntryCursor entries = entries(volume, asOf)) {
+            for (int i = 0; i < keys.size() && bytes < EntryCursor.MAX_PAGE_BYTES; i++) {
+                String key = keys.get(i);
+                Entry entry = entries.get(volume, KeyRules.any("key", key, false));
+                if (entry != null
+                        && entry.getExtentsCount() == 1
+                        && entry.getExtents(0).getInline()) {
+                    inline(volume, entry.getExtents(0)).ifPresent(content -> contents.put(key, content));
+                    bytes += entry.getSize();
+                }
+            }
+        }
+        return contents;
     }
 
     /** Reads a page of a volume's change feed. @throws Refusal VOLUME_NOT_FOUND, COMPACTED, INVALID_ARGUMENT */

@@ -2,6 +2,8 @@ package io.moorage.node.store;
 
 import static io.moorage.node.store.SingleVolume.ID;
 
+import com.google.common.collect.Iterators;
+import com.google.common.collect.PeekingIterator;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
@@ -9,13 +11,17 @@ import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.DifferencePage;
 import io.moorage.protocol.v1.DifferenceQuery;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ReleasePin;
 import io.moorage.protocol.v1.RestoreResult;
 import io.moorage.protocol.v1.SweepHistory;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.util.Iterator;
+import java.util.Objects;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class EarlierStatesBench {
     private static final int ENTRIES = Integer.getInteger("entries", 1_000_000);
+    private static final int WARM_UP_ROUNDS = 100;
 
     @Test
     void measure(@TempDir Path directory) throws IOException {
@@ -55,8 +62,13 @@ class EarlierStatesBench {
         volume.putAll(ENTRIES / 100, i -> key(stride * i) + (i % 2 == 0 ? "" : "-" + name));
         records.flush();
         try (StoreView view = volume.store.view()) {
+            // A short difference would otherwise run in the interpreter, and a listing as compiled code.
+            for (int round = 0; round < WARM_UP_ROUNDS; round++) {
+                compare(view, snapshot);
+            }
             for (int round = 0; round < 3; round++) {
                 print("listing, keys", () -> list(view, snapshot));
+                print("walk of both states, differing keys", () -> walkBoth(view, snapshot));
                 print("difference, " + name + " keys", () -> compare(view, snapshot));
             }
         }
@@ -76,6 +88,33 @@ class EarlierStatesBench {
             after = page.next();
         } while (!after.isEmpty());
         return keys;
+    }
+
+    /** The alternative to a difference: lists both states page by page, and compares their keys and versions. */
+    private static long walkBoth(StoreView view, long snapshot) {
+        PeekingIterator<Entry> older = entries(view, snapshot);
+        PeekingIterator<Entry> newer = entries(view, 0);
+        long differing = 0;
+        while (older.hasNext() && newer.hasNext()) {
+            int order = older.peek().getKey().compareTo(newer.peek().getKey());
+            if (order != 0) {
+                (order < 0 ? older : newer).next();
+                differing++;
+            } else if (older.next().getVersion() != newer.next().getVersion()) {
+                differing++;
+            }
+        }
+        return differing + Iterators.size(older) + Iterators.size(newer);
+    }
+
+    private static PeekingIterator<Entry> entries(StoreView view, long version) {
+        Iterator<StoreView.EntryPage> pages = Stream.iterate(
+                        view.list(ID, "", "", "", 1000, version, false),
+                        Objects::nonNull,
+                        page -> page.truncated() ? view.list(ID, "", "", page.next(), 1000, version, false) : null)
+                .iterator();
+        return Iterators.peekingIterator(Iterators.concat(
+                Iterators.transform(pages, page -> page.entries().iterator())));
     }
 
     private static long compare(StoreView view, long snapshot) {

@@ -1,0 +1,70 @@
+package io.moorage.client;
+
+import com.google.protobuf.ByteString;
+import io.moorage.client.rpc.GroupCalls;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Content;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.ReadContentsRequest;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Reads and writes many small files of a volume at a time. A call for each file would cost more than its bytes do. Hidden keys are not
+ * allowed. Methods throw {@link MoorageException}. Thread-safe.
+ */
+public final class FileBatches {
+    /** @param content at most {@link StoreLimits#MAX_INLINE_BYTES} */
+    public record SmallFile(PutOptions options, ByteString content) {}
+
+    private final VolumeStore store;
+    private final GroupCalls calls;
+
+    FileBatches(VolumeStore store, GroupCalls calls) {
+        this.store = store;
+        this.calls = calls;
+    }
+
+    /**
+     * Reads the contents that the home group stores inline, up to about 1 MiB in all. Open the other files one by one.
+     *
+     * @param keys at most 1000
+     * @throws MoorageException INVALID_ARGUMENT also if the node is of an earlier build
+     */
+    public Map<String, ByteString> read(List<String> keys, CallOptions call) {
+        VolumeRef volume = store.volume();
+        ReadContentsRequest.Builder request =
+                ReadContentsRequest.newBuilder().setVolumeId(volume.id()).addAllKeys(keys);
+        return calls.readContents(volume.group(), request, call.withDefaultConsistency(volume.consistency()))
+                .getContentsMap();
+    }
+
+    /**
+     * Stores files, in no particular order. They share rounds of consensus, but the batch is not atomic: after an exception, any of
+     * them may have been stored.
+     *
+     * @param call without an idempotency key
+     */
+    public void put(List<SmallFile> files, CallOptions call) throws IOException {
+        List<Command.Builder> commands = files.stream()
+                .map(file -> Command.newBuilder()
+                        .setPut(GroupVolumeStore.command(
+                                file.options,
+                                Content.newBuilder().setInline(file.content).build())))
+                .toList();
+        List<SmallFile> withoutRoom = new ArrayList<>();
+        calls.submitAll(store.volume(), commands, call, (failure, index) -> {
+            if (failure.code() != ErrorCode.ERROR_CODE_DISK_FULL) {
+                throw failure;
+            }
+            withoutRoom.add(files.get(index));
+        });
+        // A single put stores the bytes in another group if only the home group's disk is full.
+        for (SmallFile file : withoutRoom) {
+            store.put(file.options, file.content.newInput(), file.content.size(), call);
+        }
+    }
+}
