@@ -21,7 +21,8 @@ import java.util.function.ToLongFunction;
 
 /**
  * Threads that copy contents while the caller goes through the keys. Small files are copied in batches. Short files are limited by round
- * trips, so several are copied at once. Only two long ones are, because each needs up to 32 MiB. After one task has failed, the remaining ones fail without running.
+ * trips, so several are copied at once. Only two long ones are, because each needs up to 32 MiB. After one task has failed, the
+ * remaining ones fail without running.
  */
 final class Workers implements AutoCloseable {
     private static final int MAX_AHEAD = 1000;

@@ -1,6 +1,7 @@
 package io.moorage.client;
 
 import com.google.protobuf.ByteString;
+import io.moorage.client.rpc.CommandBatches;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
@@ -56,7 +57,7 @@ public final class FileBatches {
                                 Content.newBuilder().setInline(file.content).build())))
                 .toList();
         List<SmallFile> withoutRoom = new ArrayList<>();
-        calls.submitAll(store.volume(), commands, call, (failure, index) -> {
+        new CommandBatches(calls).submit(store.volume(), commands, call, (failure, index) -> {
             if (failure.code() != ErrorCode.ERROR_CODE_DISK_FULL) {
                 throw failure;
             }

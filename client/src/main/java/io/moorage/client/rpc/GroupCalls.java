@@ -44,7 +44,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
@@ -103,83 +102,29 @@ public final class GroupCalls implements AutoCloseable {
         }
     }
 
-    /**
-     * Applies each command once, in no particular order. Sends all of them together, so that they share log entries. Commands that
-     * get no answer or an error that way are then retried one by one.
-     *
-     * @param commands all but their volume
-     * @param options without an idempotency key; the deadline applies to each command
-     * @param onFailure takes the failure of a command and its index; may throw to end the call
-     */
-    public void submitAll(
-            VolumeRef volume,
-            List<Command.Builder> commands,
-            CallOptions options,
-            ObjIntConsumer<MoorageException> onFailure) {
-        GroupId group = volume.group();
-        CallOptions effective = options.withDefaultConsistency(volume.consistency());
-        List<ClientSession.Request> requests = new ArrayList<>();
-        List<Supplier<Call.Builder>> submissions = new ArrayList<>();
-        try {
-            for (Command.Builder each : commands) {
-                Command command =
-                        each.setVolumeId(volume.id()).setFence(options.fence()).build();
-                ClientSession.Request request = session(group).begin();
-                requests.add(request);
-                submissions.add(() -> submission(group, command, request));
-            }
-            Answer[] answers = attemptAll(group, submissions, requests);
-            for (int i = 0; i < answers.length; i++) {
-                try {
-                    result(
-                            group,
-                            answers[i] != null
-                                    ? answers[i]
-                                    : onLeader(group, effective, requests.get(i)::uncertain, submissions.get(i)));
-                } catch (MoorageException e) {
-                    onFailure.accept(e, i);
-                }
-            }
-        } finally {
-            requests.forEach(ClientSession.Request::close);
-        }
+    /** Starts one attempt of each call at the leader, as {@link NodeCalls#callAll} does; none if no leader is known. */
+    List<Supplier<Answer>> attemptAll(GroupId group, List<Supplier<Call.Builder>> batch) {
+        return leader(group)
+                .map(leader -> calls.callAll(
+                        leader.getServiceAddress(),
+                        batch.stream().map(Supplier::get).toList(),
+                        ATTEMPT_NANOS,
+                        () -> isReplaced(group, leader)))
+                .orElse(List.of());
     }
 
-    /** Makes one attempt of each command at the known leader. The answers of failed attempts are null. */
-    private Answer[] attemptAll(
-            GroupId group, List<Supplier<Call.Builder>> submissions, List<ClientSession.Request> requests) {
-        Answer[] answers = new Answer[submissions.size()];
-        leader(group).ifPresent(leader -> {
-            List<Supplier<Answer>> pending = calls.callAll(
-                    leader.getServiceAddress(),
-                    submissions.stream().map(Supplier::get).toList(),
-                    ATTEMPT_NANOS,
-                    () -> isReplaced(group, leader));
-            for (int i = 0; i < answers.length; i++) {
-                try {
-                    answers[i] = pending.get(i).get();
-                } catch (CallFailure e) {
-                    if (!e.detail().getNotApplied()) {
-                        requests.get(i).uncertain();
-                    }
-                }
-            }
-        });
-        return answers;
-    }
-
-    private ClientSession session(GroupId group) {
+    ClientSession session(GroupId group) {
         return sessions.computeIfAbsent(group, id -> new ClientSession());
     }
 
-    private static Call.Builder submission(GroupId group, Command command, ClientSession.Request request) {
+    static Call.Builder submission(GroupId group, Command command, ClientSession.Request request) {
         return Call.newBuilder()
                 .setSubmit(SubmitRequest.newBuilder()
                         .setGroupId(group.toBytes())
                         .setCommand(command.toBuilder().setRequest(request.nextAttempt())));
     }
 
-    private Result result(GroupId group, Answer answer) {
+    Result result(GroupId group, Answer answer) {
         Result result = answer.getSubmit().getResult();
         sawVersion(group, result.getVersion());
         if (result.hasFailure()) {
@@ -328,7 +273,7 @@ public final class GroupCalls implements AutoCloseable {
      * @param onUncertain runs when an attempt may have been applied; null for reads
      * @param call builds the call for each attempt
      */
-    private Answer onLeader(GroupId group, CallOptions options, Runnable onUncertain, Supplier<Call.Builder> call) {
+    Answer onLeader(GroupId group, CallOptions options, Runnable onUncertain, Supplier<Call.Builder> call) {
         Backoff backoff = new Backoff(options.deadline());
         boolean uncertain = false;
         ErrorDetail last = null;

@@ -182,11 +182,12 @@ class GroupCallsTest {
                 .map(key -> Command.newBuilder().setPut(Put.newBuilder().setKey(key)))
                 .toList();
         List<String> failures = new ArrayList<>();
-        calls.submitAll(
-                new VolumeRef("v", GROUP, 1, Consistency.CONSISTENCY_QUORUM),
-                batch,
-                CallOptions.DEFAULT,
-                (failure, index) -> failures.add(index + ": " + failure.getMessage()));
+        new CommandBatches(calls)
+                .submit(
+                        new VolumeRef("v", GROUP, 1, Consistency.CONSISTENCY_QUORUM),
+                        batch,
+                        CallOptions.DEFAULT,
+                        (failure, index) -> failures.add(index + ": " + failure.getMessage()));
         assertThat(failures).containsExactly("2: over the quota");
         assertThat(nodes.get(0).commands)
                 .extracting(
