@@ -5,16 +5,17 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Answer;
-import io.moorage.protocol.v1.Call;
 import io.moorage.protocol.v1.Command;
-import java.util.ArrayList;
+import io.moorage.protocol.v1.Result;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * Sends many commands to a leader together, so that they share messages and log entries without needing a thread each. Commands that
- * get an error or no answer that way are retried one by one, under the same request id. Thread-safe.
+ * do not succeed that way are repeated one by one under the same request id, which follows leaders and migrations. Thread-safe.
  */
 public final class CommandBatches {
     private final GroupCalls calls;
@@ -35,25 +36,22 @@ public final class CommandBatches {
             List<Command.Builder> commands,
             CallOptions options,
             ObjIntConsumer<MoorageException> onFailure) {
-        GroupId group = volume.group();
         CallOptions effective = options.withDefaultConsistency(volume.consistency());
-        List<ClientSession.Request> requests = new ArrayList<>();
-        List<Supplier<Call.Builder>> submissions = new ArrayList<>();
+        List<Command> built = commands.stream()
+                .map(each ->
+                        each.setVolumeId(volume.id()).setFence(options.fence()).build())
+                .toList();
+        ClientSession session = calls.session(volume.group());
+        List<ClientSession.Request> requests =
+                built.stream().map(each -> session.begin()).toList();
         try {
-            for (Command.Builder each : commands) {
-                Command command =
-                        each.setVolumeId(volume.id()).setFence(options.fence()).build();
-                ClientSession.Request request = calls.session(group).begin();
-                requests.add(request);
-                submissions.add(() -> GroupCalls.submission(group, command, request));
-            }
-            Answer[] answers = await(calls.attemptAll(group, submissions), requests);
-            for (int i = 0; i < answers.length; i++) {
+            VolumeRef serving = built.stream().allMatch(Redirects::mayFollow)
+                    ? calls.redirects().current(volume)
+                    : volume;
+            BitSet applied = attempt(serving.group(), built, requests);
+            for (int i = applied.nextClearBit(0); i < built.size(); i = applied.nextClearBit(i + 1)) {
                 try {
-                    if (answers[i] == null) {
-                        answers[i] = calls.onLeader(group, effective, requests.get(i)::uncertain, submissions.get(i));
-                    }
-                    calls.result(group, answers[i]);
+                    calls.submit(volume.group(), built.get(i), requests.get(i), effective);
                 } catch (MoorageException e) {
                     onFailure.accept(e, i);
                 }
@@ -63,18 +61,25 @@ public final class CommandBatches {
         }
     }
 
-    /** Returns the answer of each request; null if its attempt failed or was not made. */
-    private static Answer[] await(List<Supplier<Answer>> attempts, List<ClientSession.Request> requests) {
-        Answer[] answers = new Answer[requests.size()];
-        for (int i = 0; i < attempts.size(); i++) {
+    /** Makes one attempt of each command, and returns the indexes of those that succeeded. */
+    private BitSet attempt(GroupId group, List<Command> commands, List<ClientSession.Request> requests) {
+        List<Supplier<Answer>> answers = calls.attemptAll(
+                group,
+                IntStream.range(0, commands.size())
+                        .mapToObj(i -> GroupCalls.submission(group, commands.get(i), requests.get(i)))
+                        .toList());
+        BitSet applied = new BitSet();
+        for (int i = 0; i < answers.size(); i++) {
             try {
-                answers[i] = attempts.get(i).get();
+                Result result = answers.get(i).get().getSubmit().getResult();
+                calls.sawVersion(group, result.getVersion());
+                applied.set(i, !result.hasFailure());
             } catch (CallFailure e) {
                 if (!e.detail().getNotApplied()) {
                     requests.get(i).uncertain();
                 }
             }
         }
-        return answers;
+        return applied;
     }
 }

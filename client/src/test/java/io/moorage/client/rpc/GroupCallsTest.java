@@ -193,7 +193,7 @@ class GroupCallsTest {
                 .extracting(
                         each -> each.getPut().getKey() + " " + each.getRequest().getSequence() + "."
                                 + each.getRequest().getAttempt())
-                .containsExactly("a 1.0", "b 2.0", "refused 3.0", "d 4.0", "b 2.1", "d 4.1");
+                .containsExactly("a 1.0", "b 2.0", "refused 3.0", "d 4.0", "b 2.1", "refused 3.0", "d 4.1");
     }
 
     @Test
