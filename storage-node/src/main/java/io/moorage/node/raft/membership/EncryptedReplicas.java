@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Locks, unlocks, rewrites and erases this node's replicas of encrypted groups, and purges those of groups that a volume has left to be
- * encrypted. Whatever a caller asks for:
+ * encrypted. These invariants hold for every call:
  *
  * <ul>
  *   <li>A key ring is replaced only together with its unwrapped keys, never by an older one, and never by one without a key in use.
@@ -72,7 +72,7 @@ public final class EncryptedReplicas {
     private final StoredMembers storedMembers;
     private final long reserveBytes;
 
-    /** Why rewrites have failed lately. Each attempt stops the replica. */
+    /** Recent failures of rewrites. They delay the next attempt, because each attempt stops the replica. */
     private final Cache<UUID, String> failedRewrites =
             Caffeine.newBuilder().expireAfterWrite(Duration.ofMinutes(5)).build();
 
