@@ -25,6 +25,8 @@ import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReadConcern;
+import io.moorage.protocol.v1.ReadContentsRequest;
+import io.moorage.protocol.v1.ReadContentsResponse;
 import io.moorage.protocol.v1.ReadHistoryRequest;
 import io.moorage.protocol.v1.ReadHistoryResponse;
 import io.moorage.protocol.v1.ReadLeaseRequest;
@@ -103,25 +105,40 @@ public final class GroupCalls implements AutoCloseable {
     /** Applies a command once. @throws MoorageException also if the group refuses the command */
     public Result submit(GroupId group, Command command, CallOptions options) {
         // A group to which the volume has migrated has a copy of this session.
-        ClientSession session = options.idempotencyKey()
-                .map(ClientSession::new)
-                .orElseGet(() -> sessions.computeIfAbsent(group, id -> new ClientSession()));
+        ClientSession session = options.idempotencyKey().map(ClientSession::new).orElseGet(() -> session(group));
         try (ClientSession.Request request = session.begin()) {
-            return Redirects.mayFollow(command)
-                    ? redirects.follow(
-                            group,
-                            command.getVolumeId(),
-                            options.deadline(),
-                            at -> apply(at, command, request, options))
-                    : apply(group, command, request, options);
+            return submit(group, command, request, options);
         }
     }
 
-    private Result apply(GroupId group, Command command, ClientSession.Request request, CallOptions options) {
-        Supplier<Call.Builder> call = () -> Call.newBuilder()
+    Result submit(GroupId group, Command command, ClientSession.Request request, CallOptions options) {
+        return Redirects.mayFollow(command)
+                ? redirects.follow(
+                        group, command.getVolumeId(), options.deadline(), at -> apply(at, command, request, options))
+                : apply(group, command, request, options);
+    }
+
+    ClientSession session(GroupId group) {
+        return sessions.computeIfAbsent(group, id -> new ClientSession());
+    }
+
+    static Call.Builder submission(GroupId group, Command command, ClientSession.Request request) {
+        return Call.newBuilder()
                 .setSubmit(SubmitRequest.newBuilder()
                         .setGroupId(group.toBytes())
                         .setCommand(command.toBuilder().setRequest(request.nextAttempt())));
+    }
+
+    /** Starts one attempt of each call at the leader, as {@link NodeCalls#callAll} does; none if no leader is known. */
+    List<Supplier<Answer>> attemptAll(GroupId group, List<Call.Builder> batch) {
+        return leader(group)
+                .map(leader -> calls.callAll(
+                        leader.getServiceAddress(), batch, ATTEMPT_NANOS, () -> isReplaced(group, leader)))
+                .orElse(List.of());
+    }
+
+    private Result apply(GroupId group, Command command, ClientSession.Request request, CallOptions options) {
+        Supplier<Call.Builder> call = () -> submission(group, command, request);
         Result result =
                 onLeader(group, options, request::uncertain, call).getSubmit().getResult();
         sawVersion(group, result.getVersion());
@@ -158,6 +175,18 @@ public final class GroupCalls implements AutoCloseable {
                         Call.newBuilder().setStat(request.setGroupId(at).setConcern(concern)),
                 Answer::getStat,
                 StatResponse::getAppliedVersion);
+    }
+
+    /** Reads the inline contents of keys. @param request all but its group and concern */
+    public ReadContentsResponse readContents(GroupId group, ReadContentsRequest.Builder request, CallOptions options) {
+        return read(
+                group,
+                request.getVolumeId(),
+                options,
+                (at, concern) ->
+                        Call.newBuilder().setReadContents(request.setGroupId(at).setConcern(concern)),
+                Answer::getReadContents,
+                ReadContentsResponse::getAppliedVersion);
     }
 
     /** Reads a page of keys. @param request all but its group and concern */
@@ -292,7 +321,7 @@ public final class GroupCalls implements AutoCloseable {
         return version == null ? 0 : version.get();
     }
 
-    private void sawVersion(GroupId group, long version) {
+    void sawVersion(GroupId group, long version) {
         seen.computeIfAbsent(group, id -> new AtomicLong()).accumulateAndGet(version, Math::max);
     }
 

@@ -1,0 +1,85 @@
+package io.moorage.client.rpc;
+
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
+import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.Answer;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Result;
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * Sends many commands to a leader together, so that they share messages and log entries without needing a thread each. Commands that
+ * do not succeed that way are repeated one by one under the same request id, which follows leaders and migrations. Thread-safe.
+ */
+public final class CommandBatches {
+    private final GroupCalls calls;
+
+    public CommandBatches(GroupCalls calls) {
+        this.calls = calls;
+    }
+
+    /**
+     * Applies each command once, in no particular order.
+     *
+     * @param commands all but their volume
+     * @param options without an idempotency key; the deadline applies to the retries of each command
+     * @param onFailure takes the failure of a command and its index; may throw to end the call. The command may have taken effect
+     */
+    public void submit(
+            VolumeRef volume,
+            List<Command.Builder> commands,
+            CallOptions options,
+            ObjIntConsumer<MoorageException> onFailure) {
+        CallOptions effective = options.withDefaultConsistency(volume.consistency());
+        List<Command> built = commands.stream()
+                .map(each ->
+                        each.setVolumeId(volume.id()).setFence(options.fence()).build())
+                .toList();
+        ClientSession session = calls.session(volume.group());
+        List<ClientSession.Request> requests =
+                built.stream().map(each -> session.begin()).toList();
+        try {
+            VolumeRef serving = built.stream().allMatch(Redirects::mayFollow)
+                    ? calls.redirects().current(volume)
+                    : volume;
+            BitSet applied = attempt(serving.group(), built, requests);
+            for (int i = applied.nextClearBit(0); i < built.size(); i = applied.nextClearBit(i + 1)) {
+                try {
+                    calls.submit(volume.group(), built.get(i), requests.get(i), effective);
+                } catch (MoorageException e) {
+                    onFailure.accept(e, i);
+                }
+            }
+        } finally {
+            requests.forEach(ClientSession.Request::close);
+        }
+    }
+
+    /** Makes one attempt of each command, and returns the indexes of those that succeeded. */
+    private BitSet attempt(GroupId group, List<Command> commands, List<ClientSession.Request> requests) {
+        List<Supplier<Answer>> answers = calls.attemptAll(
+                group,
+                IntStream.range(0, commands.size())
+                        .mapToObj(i -> GroupCalls.submission(group, commands.get(i), requests.get(i)))
+                        .toList());
+        BitSet applied = new BitSet();
+        for (int i = 0; i < answers.size(); i++) {
+            try {
+                Result result = answers.get(i).get().getSubmit().getResult();
+                calls.sawVersion(group, result.getVersion());
+                applied.set(i, !result.hasFailure());
+            } catch (CallFailure e) {
+                if (!e.detail().getNotApplied()) {
+                    requests.get(i).uncertain();
+                }
+            }
+        }
+        return applied;
+    }
+}
