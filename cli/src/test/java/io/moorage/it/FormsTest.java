@@ -17,6 +17,10 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.client.placement.ExtentReleases;
 import io.moorage.client.placement.FormRewrite;
+import io.moorage.client.transfer.TierMover;
+import io.moorage.node.extent.Disk;
+import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreatePin;
@@ -24,10 +28,12 @@ import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.SweepHistory;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.InProcessCluster;
+import io.moorage.testkit.MemoryObjectStore;
 import io.moorage.testkit.TestControlPlane;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -41,7 +47,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -252,6 +263,56 @@ class FormsTest {
             return snapshot().ledGroups().stream().allMatch(group -> group.areAll(ReplicaHealth.COMPLETE));
         });
         checkReferences(store);
+    }
+
+    @Test
+    void recallKeepsTheObjectUntilAllReplicasHaveTheBytes() throws Exception {
+        VolumeStore store = cluster.volume("recalled");
+        byte[] bytes = content(3 * MIB + 1);
+        put(store, "a", bytes);
+        MemoryObjectStore cold = new MemoryObjectStore();
+        cluster.client().coldTier().connect(id -> cold);
+        TierMover mover = cluster.client().tierMover();
+        GroupId home = store.volume().group();
+        Volume state = cluster.status("recalled").volume();
+        mover.offload(home, state, firstExtent(store), ColdPlaces.id("cold", ""), System.currentTimeMillis());
+
+        // Of the three replicas that get the bytes, the last one syncs them only when the test lets it.
+        AtomicInteger syncs = new AtomicInteger();
+        Set<Integer> syncing = ConcurrentHashMap.newKeySet();
+        Semaphore slowDisk = new Semaphore(0);
+        String owner = Long.toHexString(state.getOwnerId());
+        for (int node = 0; node < 4; node++) {
+            int number = node;
+            cluster.setDisk(node, (file, channel) -> {
+                if (file.toString().contains(owner) && syncing.add(number) && syncs.incrementAndGet() == 3) {
+                    slowDisk.acquireUninterruptibly();
+                }
+                Disk.SYSTEM.sync(file, channel);
+            });
+        }
+        FutureTask<Void> recall = new FutureTask<>(() -> {
+            mover.recall(home, state, firstExtent(store), System.currentTimeMillis());
+            return null;
+        });
+        new Thread(recall, "recall").start();
+        try {
+            await().atMost(LIMIT).until(slowDisk::hasQueuedThreads);
+            await().during(Duration.ofSeconds(1))
+                    .until(() -> ColdPlaces.isCold(firstExtent(store).getPlace()));
+        } finally {
+            slowDisk.release();
+        }
+        recall.get();
+        assertThat(store.stat("a", CALL).orElseThrow().getColdBytes()).isZero();
+        assertThat(get(store, "a", CALL)).isEqualTo(bytes);
+    }
+
+    private static StoredExtent firstExtent(VolumeStore store) {
+        return cluster.client()
+                .extents()
+                .list(store.volume().group(), store.volume().id(), null, 1, 0)
+                .getExtents(0);
     }
 
     @Test

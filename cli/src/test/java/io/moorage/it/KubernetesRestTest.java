@@ -32,6 +32,8 @@ import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.crds.VolumeStatusBuilder;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.KeyNotes;
+import io.moorage.protocol.v1.NotedVolume;
 import io.moorage.testkit.InProcessCluster;
 import io.moorage.testkit.MockKubernetes;
 import java.net.http.HttpResponse;
@@ -172,6 +174,23 @@ class KubernetesRestTest {
             assertThat(items.at("/0/status/phase").asText()).isEqualTo("Deleted");
             assertThat(items.at("/0/status/reason").asText()).contains("2030-01-02T00:00:00Z");
         });
+    }
+
+    @Test
+    void keyOfAVolumeIsReportedAsInUseAtOnceAfterItsDeletion() throws Exception {
+        GroupId group = nodes.encryptedVolume("retained").volume().group();
+        KeyNotes notes = KeyNotes.newBuilder()
+                .addVolumes(NotedVolume.newBuilder().setName("retained"))
+                .build();
+        nodes.serviceAddresses().forEach(address -> nodes.client().admin().setKeyNotes(address, group, notes));
+        // Neither a Volume nor the cluster's status names it.
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(json(rest.send("GET", "/storage/volumes?deleted=true", null))
+                                .get("items"))
+                        .anyMatch(item -> item.get("name").asText().equals("retained") && item.has("encryption")));
+        assertStatus(rest.send("DELETE", "/storage/volumes/retained?force=true", null), 204);
+        assertThat(json(rest.send("GET", "/storage/volumes?deleted=true", null)).findValuesAsText("name"))
+                .doesNotContain("retained");
     }
 
     @Test

@@ -100,7 +100,7 @@ public final class MoorageClient implements AutoCloseable {
     }
 
     public TierMover tierMover() {
-        return new TierMover(channels, directory, calls);
+        return new TierMover(channels, directory, calls, writer);
     }
 
     /** Calls about the extents of groups, for {@link io.moorage.client.placement}. */

@@ -21,11 +21,11 @@ import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.protocol.ByteSize;
-import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MetadataItem;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,6 +34,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -391,13 +392,26 @@ final class KubernetesVolumes implements VolumeSettings {
         return generation == null ? 0 : generation;
     }
 
-    /** Deleted volumes whose data is still stored, as the operator last reported them. */
+    /**
+     * Deleted volumes whose data is still stored, as the operator last reported them. Encrypted ones are listed before it has, because
+     * this list decides whether a key may be deleted.
+     */
     List<ManagedVolume> deleted() {
-        return watch.cluster().stream()
+        Stream<ManagedVolume> reported = watch.cluster().stream()
                 .filter(cluster -> cluster.getStatus() != null)
                 .flatMap(cluster -> cluster.getStatus().deletedVolumes().stream())
-                .filter(volume -> live.mayStore(GroupId.parse(volume.group()), volume.name()))
-                .map(VolumeResources::show)
+                .map(VolumeResources::show);
+        Stream<ManagedVolume> encrypted = live.snapshot().groups().stream()
+                .flatMap(group -> group.keys().keptVolumes().stream()
+                        .filter(noted -> watch.volumesKnown()
+                                && watch.volume(noted.getName()).isEmpty())
+                        .map(noted -> VolumeResources.show(noted, group.id())));
+        Set<List<Object>> listed = new HashSet<>();
+        return Stream.concat(reported, encrypted)
+                .filter(volume ->
+                        live.mayStore(volume.group(), volume.volume().getSpec().getName()))
+                .filter(volume -> listed.add(
+                        List.of(volume.group(), volume.volume().getSpec().getName())))
                 .map(volume -> volume.withEncryption(storedEncryption(volume)))
                 .toList();
     }

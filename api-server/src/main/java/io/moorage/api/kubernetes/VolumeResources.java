@@ -30,6 +30,7 @@ import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.NotedVolume;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeUsage;
 import java.math.BigDecimal;
@@ -427,6 +428,19 @@ final class VolumeResources {
                 0,
                 ManagedVolume.Phase.DELETED,
                 fate + "; a new volume of this name has it again",
+                List.of());
+    }
+
+    /** An encrypted volume that does not exist any more, and that the operator has not reported yet. */
+    static ManagedVolume show(NotedVolume noted, GroupId group) {
+        return new ManagedVolume(
+                io.moorage.protocol.v1.Volume.newBuilder()
+                        .setSpec(io.moorage.protocol.v1.VolumeSpec.newBuilder().setName(noted.getName()))
+                        .build(),
+                group,
+                0,
+                ManagedVolume.Phase.DELETED,
+                "its data is still stored; a new volume of this name has it again",
                 List.of());
     }
 

@@ -146,6 +146,8 @@ final class KeyCommands {
                             + ". Type the name of the volume:",
                     name);
             confirm(answers, "Without the key, the data is lost permanently. Type 'erase':", "erase");
+            // The answers may have taken long.
+            checkIsOnlyUser(volume, secret);
             // The volume first, because Object Lock may forbid its deletion.
             session.client().delete(ApiRequest.of("DELETE", VolumeCommands.path(name) + "?force=true"));
             if (cluster.find(secret(secret)).isPresent()) {

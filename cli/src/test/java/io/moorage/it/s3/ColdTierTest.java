@@ -12,6 +12,7 @@ import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cold.ColdObjects;
 import io.moorage.client.cold.ColdTier;
 import io.moorage.client.cold.ObjectStore;
@@ -40,6 +41,7 @@ import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ConfirmReleases;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ExtentSource;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.HoldExtents;
 import io.moorage.protocol.v1.MoveExtents;
@@ -279,6 +281,38 @@ class ColdTierTest {
                             .getExtentsList())
                     .hasSize(copies);
         }
+    }
+
+    @Test
+    void damagedObjectIsWrittenAnewFromACopyThatAGroupStillHas() throws Exception {
+        byte[] content = put("a", SIZE, "GLACIER");
+        GroupId home = volume.volume().group();
+        StoredExtent hot = extent();
+        assertThat(hot.hasPlace())
+                .as("the groups share their nodes, so it is at home")
+                .isFalse();
+        Extent spare =
+                hot.getExtent().toBuilder().setIdLow(StoreLimits.INLINE_IDS).build();
+        GroupSnapshot group = snapshot().group(home).orElseThrow();
+        ExtentSource.Builder source = ExtentSource.newBuilder()
+                .setGroupId(home.toBytes())
+                .addExtents(
+                        hot.getExtent().toBuilder().setOwnerId(volume.volume().id()));
+        group.members().forEach(member -> source.addAddresses(member.getServiceAddress()));
+        submit(Command.newBuilder()
+                .setHoldExtents(HoldExtents.newBuilder()
+                        .setOwner(ExtentCalls.ownerOf(home, state()))
+                        .setReferenced(true)
+                        .setSource(source)
+                        .addExtents(spare)));
+        operator.extents().awaitCopies(group, ExtentCalls.ownerOf(home, state()), List.of(spare));
+        passUntil(() -> coldBytes("a") == SIZE);
+        List<String> damaged = objects();
+        flipRemoteByte();
+
+        now = now.plus(Duration.ofDays(1));
+        passUntil(() -> coldBytes("a") == SIZE && Collections.disjoint(objects(), damaged));
+        assertThat(read(volume, "a", CallOptions.DEFAULT)).isEqualTo(content);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.moorage.client.cluster;
 
+import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.KeyNotes;
 import io.moorage.protocol.v1.KeyRing;
 import io.moorage.protocol.v1.NotedVolume;
@@ -62,7 +63,12 @@ public final class GroupKeys {
                                 .mergeFrom(other)
                                 .setExpires(one.getExpires() && other.getExpires())
                                 .build()));
-        return all.clearVolumes().addAllVolumes(volumes.values()).build();
+        List<Extent> coldOwners = all.getColdOwnersList().stream().distinct().toList();
+        return all.clearColdOwners()
+                .addAllColdOwners(coldOwners)
+                .clearVolumes()
+                .addAllVolumes(volumes.values())
+                .build();
     }
 
     /** The volumes of the notes whose data has to be kept. */

@@ -1,13 +1,17 @@
 package io.moorage.client.cold;
 
+import com.google.common.io.ByteSource;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Extent;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
@@ -33,6 +37,9 @@ public final class ColdObjects {
 
     /** Number of digits of an id that are directories. */
     public static final int MAX_DEPTH = 3;
+
+    /** A deleted volume's objects are listed in 16 to the power of this many shards. */
+    public static final int DELETION_DEPTH = 2;
 
     /** Most bytes of one request; divides {@link #PART_BYTES}. */
     private static final int READ_BYTES = 2 << 20;
@@ -96,6 +103,23 @@ public final class ColdObjects {
         return UnsafeByteOperations.unsafeWrap(bytes, from - first, end - from);
     }
 
+    /** Returns the bytes of a whole extent. They are requested as they are read. */
+    public InputStream open(Extent extent) throws IOException {
+        List<ByteSource> requests = new ArrayList<>();
+        for (int at = 0; at < extent.getStoredLength(); at += READ_BYTES) {
+            int from = at;
+            requests.add(new ByteSource() {
+                @Override
+                public InputStream openStream() throws IOException {
+                    return ColdObjects.this
+                            .read(extent, from, extent.getStoredLength())
+                            .newInput();
+                }
+            });
+        }
+        return ByteSource.concat(requests).openStream();
+    }
+
     /** Reads a whole extent, and compares it with its crc32c. */
     public void verify(Extent extent) throws IOException {
         CRC32C crc = new CRC32C();
@@ -104,6 +128,15 @@ public final class ColdObjects {
         }
         if ((int) crc.getValue() != extent.getCrc32C()) {
             throw new IOException(directory(extent) + " in " + store + " does not have the checksum of its extent");
+        }
+    }
+
+    /** Deletes all objects of a volume. @param owner group_id and owner_id */
+    public void deleteAll(Extent owner) throws IOException {
+        for (int shard = 0; shard < 1 << (4 * DELETION_DEPTH); shard++) {
+            for (Extent place : list(owner, DELETION_DEPTH, shard).keySet()) {
+                delete(place);
+            }
         }
     }
 

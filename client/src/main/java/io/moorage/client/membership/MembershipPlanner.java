@@ -175,11 +175,11 @@ public final class MembershipPlanner {
     }
 
     /**
-     * Removes a member from a group that has too many: first one that is not healthy, then one on a node that takes no replicas,
-     * then one on the node with the most replicas. Empty if none can be removed safely.
+     * Removes a member from a group that has too many: first one that is not healthy, then a draining one, one in the zone with the
+     * most members, one on a cordoned node, and one on the node with the most replicas. Empty if none can be removed safely.
      */
     private Optional<MembershipStep> removeSurplus(GroupSnapshot group) {
-        if (!hasSurplus(group)) {
+        if (!hasSurplus(group) || isCopying(group)) {
             return Optional.empty();
         }
         int replicas = policy.replicas().applyAsInt(group.id());
@@ -187,12 +187,27 @@ public final class MembershipPlanner {
                 .filter(id -> !isLeader(group, id) && !isNeededForDrain(group, id))
                 .filter(id -> isSafeWithout(group, id) || group.areAll(ReplicaHealth.HEALTHY))
                 .min(Comparator.<String, Boolean>comparing(id -> group.is(ReplicaHealth.HEALTHY, id))
+                        .thenComparing(id -> !isDraining(id))
+                        // A node without a zone counts as alone in one.
+                        .thenComparing(id -> -Math.max(
+                                1,
+                                cluster.node(id)
+                                        .map(node -> membersInZoneOf(node, group))
+                                        .orElse(0L)))
                         .thenComparing(id -> policy.takesReplicas(Members.nameOf(id)))
                         .thenComparing(id -> -cluster.node(id)
                                 .map(node -> node.replicas().size())
                                 .orElse(0))
                         .thenComparing(Comparator.reverseOrder()))
                 .map(id -> without(group, id, "it has " + group.members().size() + " members and needs " + replicas));
+    }
+
+    /** Whether a replica is being moved, and a member that has room for its missing extents is still fetching them. */
+    private boolean isCopying(GroupSnapshot group) {
+        return group.isChangingMembers()
+                && group.members().size() == policy.replicas().applyAsInt(group.id()) + 1
+                && group.areAll(ReplicaHealth.FOLLOWING)
+                && group.memberIds().stream().anyMatch(id -> !group.is(ReplicaHealth.HEALTHY, id) && !isFull(id));
     }
 
     private boolean hasSurplus(GroupSnapshot group) {

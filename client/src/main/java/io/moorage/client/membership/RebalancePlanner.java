@@ -125,8 +125,8 @@ public final class RebalancePlanner {
     }
 
     /**
-     * Puts the node with the empty replica in the place of the member whose node holds most, or drops the empty
-     * replica.
+     * Adds the node with the empty replica to the members, or drops that replica. {@link MembershipPlanner} removes the former
+     * member when the new one has all extents, so a move never lowers the number of copies.
      */
     private MembershipStep continueMove(GroupSnapshot group, String to) {
         Optional<Member> fullest = group.members().stream()
@@ -147,20 +147,19 @@ public final class RebalancePlanner {
         // The steps that are planned after this one count the move as done.
         replicasOn.merge(from.getNodeId(), -1, Integer::sum);
         replicasOn.merge(to, 1, Integer::sum);
-        if (group.leaderId().equals(Optional.of(from.getNodeId()))) {
-            return leadElsewhere(group, why);
+        if (group.leaderId().equals(Optional.of(from.getNodeId()))
+                || preferredLeader(group).equals(Optional.of(from.getNodeId()))) {
+            return leadElsewhere(group, from.getNodeId(), why);
         }
-        NodeInfo info = cluster.node(to).orElseThrow().info().orElseThrow();
-        List<Member> members = group.members().stream()
-                .map(member -> member.equals(from) ? Members.on(info, from.getPriority()) : member)
-                .toList();
+        List<Member> members = new ArrayList<>(group.members());
+        members.add(Members.on(cluster.node(to).orElseThrow().info().orElseThrow(), 0));
         return new Reconfigure(group.id(), group.memberIds(), members, why);
     }
 
-    /** Transfers leadership first, which avoids an election when the leader's replica is replaced by the next plan. */
-    private MembershipStep leadElsewhere(GroupSnapshot group, String why) {
+    /** Transfers leadership first, because a leader is not removed. */
+    private MembershipStep leadElsewhere(GroupSnapshot group, String from, String why) {
         return group.memberIds().stream()
-                .filter(id -> !group.leaderId().equals(Optional.of(id)))
+                .filter(id -> !id.equals(from))
                 .min(Comparator.<String, Boolean>comparing(id -> !mayLead(id))
                         .thenComparing(this::preferredOn)
                         .thenComparing(id -> id))

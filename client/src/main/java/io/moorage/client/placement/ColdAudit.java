@@ -37,7 +37,8 @@ import java.util.stream.Stream;
  *   <li><b>orphan</b>: objects that the home group does not refer to, and that are too old for any command to do so
  *   <li><b>moved</b>: the home group was recovered from a state before an extent changed its tier, and the former copy is gone. The audit
  *       tells it where the extent is; without mending it counts as lost
- *   <li><b>left over</b>: an old copy of a cold extent in a data group, which {@link ExtentAudit} spares. Mending releases it
+ *   <li><b>left over</b>: an old copy of a cold extent in a data group, which {@link ExtentAudit} spares. Mending releases it; if the object is
+ *       damaged, that copy takes its place instead, and is offloaded anew
  * </ul>
  *
  * <p>Both sides are read in shards of at most about 50,000 objects. Not thread-safe; runs once.
@@ -57,6 +58,12 @@ public final class ColdAudit {
     private final List<Extent> lost = new ArrayList<>();
     private final List<Extent> orphans = new ArrayList<>();
     private long listedAtMs;
+
+    /**
+     * The home group's releases; null until they are needed. They are listed after the records of a shard, so they have every copy
+     * that was given up before. A later change of an extent makes its swap fail.
+     */
+    private List<PendingRelease> outbox;
 
     /** How many of the replicas of a place have an extent. A cold store is one replica. */
     private enum Copies {
@@ -105,6 +112,7 @@ public final class ColdAudit {
             listedAtMs = Long.MAX_VALUE;
             // Records first: an extent that is offloaded in between has young objects, and is no difference.
             List<StoredExtent> known = records(home, volume.getId(), presentVersion(), depth, shard);
+            outbox = null;
             Map<Extent, Integer> unmatched = objects.list(owner, depth, shard);
             Map<Long, StoredExtent> byHighHalf = new HashMap<>();
             for (StoredExtent extent : known) {
@@ -159,10 +167,19 @@ public final class ColdAudit {
             ColdObjects objects, GroupId group, List<StoredExtent> held, Map<Long, StoredExtent> cold) {
         for (StoredExtent copy : held) {
             StoredExtent extent = cold.get(copy.getExtent().getIdHigh());
-            if (extent != null
-                    && Math.max(copy.getHeldAtMs(), ColdObjects.createdAtMs(extent.getPlace())) < dueMs()
-                    && isGood(objects, extent, extent.getPlace())
-                    && isUnchanged(extent)) {
+            if (extent == null || copy.getHeldAtMs() >= dueMs()) {
+                continue;
+            }
+            if (!isGood(objects, extent, extent.getPlace())) {
+                Extent place =
+                        copy.getExtent().toBuilder().setGroupId(group.toBytes()).build();
+                // All replicas, because the store may only have failed to answer.
+                if (isUsable(place, extent)
+                        && copies(group, volume.getOwnerId(), place) == Copies.ALL
+                        && isUnchanged(extent)) {
+                    mend(extent, Optional.of(place), extent.getPlace());
+                }
+            } else if (ColdObjects.createdAtMs(extent.getPlace()) < dueMs() && isUnchanged(extent)) {
                 ReleaseExtents.Builder release = ReleaseExtents.newBuilder()
                         .setOwnerId(volume.getOwnerId())
                         .addExtents(ExtentCalls.id(copy.getExtent()))
@@ -203,7 +220,10 @@ public final class ColdAudit {
     }
 
     private Stream<PendingRelease> releases(ByteString place) {
-        return extents.releases(home).stream()
+        if (outbox == null) {
+            outbox = extents.releases(home);
+        }
+        return outbox.stream()
                 .filter(release ->
                         cluster.current(GroupId.of(release.getGroupId())).equals(GroupId.of(place)));
     }
@@ -215,11 +235,15 @@ public final class ColdAudit {
                         .map(held -> held.getExtent().toBuilder()
                                 .setGroupId(group.id().toBytes())
                                 .build()))
-                .filter(copy ->
-                        copy.getStoredLength() == wanted.getStoredLength() && copy.getCrc32C() == wanted.getCrc32C())
-                .filter(copy -> !mayBeReleased(copy)
+                .filter(copy -> isUsable(copy, extent)
                         && copies(GroupId.of(copy.getGroupId()), volume.getOwnerId(), copy) != Copies.NONE)
                 .findFirst();
+    }
+
+    private boolean isUsable(Extent copy, StoredExtent of) {
+        return copy.getStoredLength() == of.getExtent().getStoredLength()
+                && copy.getCrc32C() == of.getExtent().getCrc32C()
+                && !mayBeReleased(copy);
     }
 
     private Copies copies(ColdTier tier, StoredExtent extent) throws IOException {

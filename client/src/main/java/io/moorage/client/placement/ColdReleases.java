@@ -3,6 +3,7 @@ package io.moorage.client.placement;
 import com.google.protobuf.ByteString;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
+import io.moorage.client.cold.ColdObjects;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Extent;
@@ -25,9 +26,6 @@ import java.util.stream.IntStream;
 public final class ColdReleases {
     /** As long as storage nodes keep released extents. */
     public static final Duration GRACE = Duration.ofMinutes(10);
-
-    /** A deleted volume's objects are listed in 16 to the power of this many shards. */
-    private static final int DEPTH = 2;
 
     private static final Duration TURN = Duration.ofMinutes(1);
 
@@ -96,10 +94,10 @@ public final class ColdReleases {
                     .build();
             release.getExtentsList()
                     .forEach(id -> planDeletion(owner.toBuilder().mergeFrom(id).build()));
-            IntStream.range(0, release.getAll() ? 1 << (4 * DEPTH) : 0)
+            IntStream.range(0, release.getAll() ? 1 << (4 * ColdObjects.DELETION_DEPTH) : 0)
                     .forEach(shard -> steps.push(() -> client.coldTier()
                             .objects(store)
-                            .list(owner, DEPTH, shard)
+                            .list(owner, ColdObjects.DELETION_DEPTH, shard)
                             .keySet()
                             .forEach(this::planDeletion)));
         }

@@ -41,10 +41,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -90,6 +88,9 @@ public final class FormRewrite {
 
     /** Attempts to cut the first of the files into chunks. */
     private int attempts;
+
+    /** Extents to list next. Grows while pages have no outdated ones. */
+    private int pageSize = MAX_STEP_EXTENTS;
 
     private long listedAtMs;
     private boolean isListed;
@@ -166,7 +167,7 @@ public final class FormRewrite {
         if (!retries.isEmpty()) {
             return rewrite(List.of(retries.remove()));
         }
-        ListExtentsResponse page = client.extents().list(volume.group(), volume.id(), afterExtent, PAGE, 0);
+        ListExtentsResponse page = client.extents().list(volume.group(), volume.id(), afterExtent, pageSize, 0);
         List<StoredExtent> outdated = new ArrayList<>();
         long bytes = 0;
         Iterator<StoredExtent> listed = page.getExtentsList().iterator();
@@ -180,6 +181,7 @@ public final class FormRewrite {
         }
         isListed = !listed.hasNext() && !page.getMore();
         listedAtMs = page.getNowMs();
+        pageSize = outdated.isEmpty() ? Math.min(PAGE, 2 * pageSize) : MAX_STEP_EXTENTS;
         try {
             return outdated.isEmpty() ? 0 : rewrite(outdated);
         } catch (MoorageException e) {
@@ -229,7 +231,7 @@ public final class FormRewrite {
 
     private long rewrite(List<StoredExtent> outdated) throws IOException, InterruptedException {
         MoveExtents.Builder move = MoveExtents.newBuilder().setListedAtMs(listedAtMs);
-        Map<GroupId, List<Extent>> copies = new HashMap<>();
+
         long bytes = 0;
         try (ContentUpload upload = writer.replacements(volume, state)) {
             for (StoredExtent each : outdated) {
@@ -254,18 +256,10 @@ public final class FormRewrite {
                         .setTo(ExtentCalls.id(copy).toBuilder()
                                 .setGroupId(copy.getGroupId())
                                 .setOwnerId(state.getOwnerId()));
-                copies.computeIfAbsent(GroupId.of(copy.getGroupId()), group -> new ArrayList<>())
-                        .add(ExtentCalls.id(copy));
+
                 bytes += old.getLength();
             }
-            upload.finish();
-            ClusterSnapshot cluster = checkCluster();
-            for (Map.Entry<GroupId, List<Extent>> inGroup : copies.entrySet()) {
-                GroupSnapshot group = cluster.group(inGroup.getKey())
-                        .orElseThrow(() -> new MoorageException(
-                                ErrorCode.ERROR_CODE_UNAVAILABLE, "group " + inGroup.getKey() + " does not answer"));
-                Relocation.awaitCopies(client.extents(), group, state, inGroup.getValue());
-            }
+            upload.finishOnAllReplicas(client.extents(), this::checkCluster);
             upload.commit(() -> submit(Command.newBuilder().setMoveExtents(move)));
         }
         return bytes;

@@ -10,19 +10,16 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
-import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentSource;
 import io.moorage.protocol.v1.HoldExtents;
 import io.moorage.protocol.v1.ListExtentsResponse;
 import io.moorage.protocol.v1.ListVolumesRequest;
-import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.MoveExtents;
 import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.ReleaseExtents;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -47,10 +44,6 @@ public final class Relocation {
     private static final int MAX_BATCH_EXTENTS = 64;
     private static final long MAX_BATCH_BYTES = 64L << 20;
     private static final int PAGE = 1000;
-    /** A batch is given up if a replica copies no extent for so long, for example because its disk has become full. */
-    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(60);
-
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final ExtentCalls extents;
     private final GroupCalls calls;
@@ -106,30 +99,6 @@ public final class Relocation {
                         ListVolumesRequest.newBuilder(),
                         CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM))
                 .getVolumesList();
-    }
-
-    /** Waits until every member of the target group has good copies. */
-    static void awaitCopies(ExtentCalls extents, GroupSnapshot to, Volume volume, List<Extent> copies)
-            throws InterruptedException {
-        for (Member member : to.members()) {
-            int left = copies.size() + 1;
-            long progressNanos = System.nanoTime();
-            while (left > 0) {
-                int missing = extents.missing(member, to.id().toBytes(), volume.getOwnerId(), copies)
-                        .size();
-                if (missing < left) {
-                    left = missing;
-                    progressNanos = System.nanoTime();
-                } else if (System.nanoTime() - progressNanos > STALL_TIMEOUT.toNanos()) {
-                    throw new MoorageException(
-                            ErrorCode.ERROR_CODE_UNAVAILABLE,
-                            member.getNodeId() + " does not copy " + missing + " extents of volume '"
-                                    + volume.getSpec().getName() + "' into group " + to.id());
-                } else {
-                    TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL.toMillis());
-                }
-            }
-        }
     }
 
     /** Moves extents of one volume. */
@@ -235,7 +204,7 @@ public final class Relocation {
                                 .setHoldExtents(hold.setSource(source))
                                 .build(),
                         CallOptions.DEFAULT);
-                awaitCopies(extents, to, volume, copies);
+                extents.awaitCopies(to, ExtentCalls.ownerOf(home, volume), copies);
                 isSwapping = true;
                 calls.submit(
                         home,

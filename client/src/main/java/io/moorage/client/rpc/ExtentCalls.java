@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.CheckReferencesRequest;
 import io.moorage.protocol.v1.CheckReferencesResponse;
@@ -37,6 +38,11 @@ public final class ExtentCalls {
     private static final long TIMEOUT_SECONDS = 30;
     /** Enough for some hundred million entries. */
     private static final long CHECK_TIMEOUT_SECONDS = 3600;
+
+    /** A replica that copies no extent for so long is given up, for example because its disk has become full. */
+    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(60);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final NodeChannels channels;
     private final GroupDirectory directory;
@@ -104,6 +110,29 @@ public final class ExtentCalls {
                 .addAllExtents(extents)
                 .build();
         return call(member, TIMEOUT_SECONDS, stub -> stub.findMissing(request)).getExtentsList();
+    }
+
+    /** Waits until every member of a data group has good copies of extents. Fails at once if one does not answer. */
+    public void awaitCopies(GroupSnapshot group, ExtentOwner owner, List<Extent> copies) throws InterruptedException {
+        for (Member member : group.members()) {
+            int left = copies.size() + 1;
+            long progressNanos = System.nanoTime();
+            while (left > 0) {
+                int missing = missing(member, group.id().toBytes(), owner.getId(), copies)
+                        .size();
+                if (missing < left) {
+                    left = missing;
+                    progressNanos = System.nanoTime();
+                } else if (System.nanoTime() - progressNanos > STALL_TIMEOUT.toNanos()) {
+                    throw new MoorageException(
+                            ErrorCode.ERROR_CODE_UNAVAILABLE,
+                            member.getNodeId() + " does not copy " + missing + " extents of volume '"
+                                    + owner.getVolumeName() + "' into group " + group.id());
+                } else {
+                    TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL.toMillis());
+                }
+            }
+        }
     }
 
     /** Whether the replicas that answer all lack an extent. Asks them only if each has reported missing extents. */

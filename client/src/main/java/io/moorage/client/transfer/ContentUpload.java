@@ -2,10 +2,15 @@ package io.moorage.client.transfer;
 
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.form.ExtentEncoder;
+import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentOwner;
 import io.moorage.protocol.v1.FormPolicy;
@@ -124,6 +129,29 @@ public final class ContentUpload implements AutoCloseable {
         endRun();
         uploads.forEach(ExtentUpload::awaitDurable);
         return uploads.stream().mapToLong(ExtentUpload::openedAtMs).min().orElse(Long.MAX_VALUE);
+    }
+
+    /**
+     * Waits until all replicas have the extents, which data groups must hold. A majority is not enough for extents that replace others:
+     * the swap frees the former copies.
+     *
+     * @param cluster is asked for the members when the extents are durable
+     */
+    public void finishOnAllReplicas(ExtentCalls replicas, Supplier<ClusterSnapshot> cluster)
+            throws InterruptedException {
+        finish();
+        ClusterSnapshot present = cluster.get();
+        for (ExtentUpload run : uploads) {
+            GroupId id = run.place().group().group();
+            GroupSnapshot group = present.group(id)
+                    .filter(found -> found.leader().isPresent())
+                    .orElseThrow(() -> new MoorageException(
+                            ErrorCode.ERROR_CODE_UNAVAILABLE, "group " + id + " has no leader that answers"));
+            replicas.awaitCopies(
+                    group,
+                    run.place().owner().orElseThrow(),
+                    run.extents().stream().map(ExtentCalls::id).toList());
+        }
     }
 
     /** Submits the command that names the extents. Keeps them, unless it certainly had no effect. */

@@ -13,6 +13,7 @@ import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.ErrorCode;
@@ -183,6 +184,19 @@ public final class ContentWriter {
                         ExtentPlacement.Place.held(
                                 placement.choose(volume, options).group().group(), volume, state),
                         options));
+    }
+
+    /** Begins an upload of stored bytes as they are, which a group will hold as a data group. */
+    ContentUpload copies(VolumeRef volume, Volume state, GroupId group) {
+        ExtentPlacement.Place held = ExtentPlacement.Place.held(group, volume, state);
+        ExtentPlacement.Place place =
+                new ExtentPlacement.Place(held.group(), held.owner(), StoreLimits.MAX_ENCODED_EXTENT_BYTES);
+        return new ContentUpload(
+                calls,
+                CallOptions.DEFAULT,
+                FormPolicy.getDefaultInstance(),
+                0,
+                () -> startRun(place, CallOptions.DEFAULT));
     }
 
     private ExtentUpload startRun(ExtentPlacement.Place place, CallOptions options) {

@@ -6,7 +6,9 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.client.cold.ColdObjects;
+import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
@@ -15,15 +17,11 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
-import io.moorage.protocol.v1.ExtentOwner;
-import io.moorage.protocol.v1.HoldExtents;
 import io.moorage.protocol.v1.MoveExtents;
 import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
-import java.io.InputStream;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 
@@ -33,8 +31,6 @@ import java.util.List;
  * process may end at any point: audits delete copies that nothing refers to. Thread-safe; a call takes about 20 MiB of memory.
  */
 public final class TierMover {
-    private static final int CHUNK_BYTES = 512 << 10;
-    private static final Duration STALL = Duration.ofSeconds(10);
 
     /** Recalled data must not take the last space from new data. */
     private static final int MIN_FREE_PERCENT = 10;
@@ -42,8 +38,10 @@ public final class TierMover {
     private final NodeChannels channels;
     private final GroupDirectory directory;
     private final GroupCalls calls;
+    private final ContentWriter writer;
 
-    public TierMover(NodeChannels channels, GroupDirectory directory, GroupCalls calls) {
+    public TierMover(NodeChannels channels, GroupDirectory directory, GroupCalls calls, ContentWriter writer) {
+        this.writer = writer;
         this.channels = channels;
         this.directory = directory;
         this.calls = calls;
@@ -97,41 +95,25 @@ public final class TierMover {
     }
 
     /**
-     * Moves an extent from its cold store to the group with the most free space.
+     * Moves an extent from its cold store to the group with the most free space. The object is released only when all replicas have the bytes.
      *
      * @throws IOException if the cold store fails
      * @throws MoorageException DISK_FULL if no group has room
      */
-    public void recall(GroupId home, Volume volume, StoredExtent extent, long listedAtMs) throws IOException {
+    public void recall(GroupId home, Volume volume, StoredExtent extent, long listedAtMs)
+            throws IOException, InterruptedException {
         Extent source = located(extent);
         ColdObjects objects = channels.coldTier().objects(source.getGroupId());
-        GroupSnapshot to = chooseGroup(home, volume);
-        ExtentOwner owner = ExtentCalls.ownerOf(home, volume);
         int length = source.getStoredLength();
-        ExtentPlacement.Place place = ExtentPlacement.Place.held(to.id(), VolumeRef.of(home, volume), volume);
-        GroupDirectory.Route route = new GroupDirectory.Route(to.members(), to.leaderId());
-        try (ExtentUpload upload = new ExtentUpload(place, route, channels, STALL, CallOptions.DEFAULT.deadline())) {
-            upload.begin(source.getIdHigh(), length);
-            for (int at = 0; at < length; ) {
-                InputStream bytes = objects.read(source, at, length).newInput();
-                while (bytes.available() > 0) {
-                    byte[] chunk = bytes.readNBytes(CHUNK_BYTES);
-                    at += chunk.length;
-                    upload.write(chunk, 0, chunk.length, at == length);
-                }
-            }
-            upload.end();
-            upload.awaitDurable();
-            Extent copy = upload.last();
-            if (copy.getCrc32C() != source.getCrc32C()) {
+        try (ContentUpload upload = writer.copies(
+                VolumeRef.of(home, volume), volume, chooseGroup(home, volume).id())) {
+            Extent copy = upload.write(new BodyBuffer(objects.open(source), length), length, source.getIdHigh())
+                    .build();
+            if (copy.getStoredLength() != length || copy.getCrc32C() != source.getCrc32C()) {
                 throw new IOException(ColdObjects.directory(source) + " does not have the checksum of its extent");
             }
-            upload.committed();
-            HoldExtents.Builder hold = HoldExtents.newBuilder()
-                    .setOwner(owner)
-                    .addExtents(copy.toBuilder().clearGroupId().clearLength());
-            calls.submit(to.id(), Command.newBuilder().setHoldExtents(hold).build(), CallOptions.DEFAULT);
-            calls.submit(home, swap(volume, extent, copy, listedAtMs), CallOptions.DEFAULT);
+            upload.finishOnAllReplicas(new ExtentCalls(channels, directory), directory::recentSnapshot);
+            upload.commit(() -> calls.submit(home, swap(volume, extent, copy, listedAtMs), CallOptions.DEFAULT));
         }
     }
 
@@ -141,15 +123,22 @@ public final class TierMover {
                 .orElseThrow(() -> new MoorageException(
                         ErrorCode.ERROR_CODE_UNAVAILABLE, "no node that answers holds group " + homeId));
         int replicas = home.replicasOf(volume);
-        return cluster.ledGroups().stream()
+        GroupSnapshot chosen = cluster.ledGroups().stream()
                 .filter(group -> group.canStoreFor(home, replicas) || group.id().equals(homeId))
                 .filter(group -> group.freePercent() >= MIN_FREE_PERCENT && !group.hasFullMember())
                 .max(Comparator.<GroupSnapshot, Boolean>comparing(group -> group.canStoreFor(home, replicas))
+                        .thenComparing(group -> group.areAll(ReplicaHealth.VOTING))
                         .thenComparingInt(GroupSnapshot::freePercent))
                 .orElseThrow(() -> new MoorageException(
                         ErrorCode.ERROR_CODE_DISK_FULL,
                         "cannot recall data: no group with a leader has " + MIN_FREE_PERCENT
                                 + "% of its disks free; enlarge them or add nodes"));
+        if (!chosen.areAll(ReplicaHealth.VOTING)) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_UNAVAILABLE,
+                    "cannot recall data while group " + chosen.id() + " lacks a replica");
+        }
+        return chosen;
     }
 
     /** Returns the command that replaces an extent's place by a copy, if the extent is still there. @param copy group_id and id */

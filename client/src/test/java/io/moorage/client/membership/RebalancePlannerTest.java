@@ -38,6 +38,9 @@ class RebalancePlannerTest {
 
         final Map<GroupId, String> joining = new HashMap<>();
 
+        /** New members that lack extents. They have them when no step is left. */
+        final Map<GroupId, String> copying = new HashMap<>();
+
         ClusterSnapshot cluster() {
             return new ClusterSnapshot(reports());
         }
@@ -55,6 +58,7 @@ class RebalancePlannerTest {
                             .setGroupId(group.toBytes())
                             .setState(ReplicaState.REPLICA_STATE_READY)
                             .setLeaderNodeId(leader)
+                            .setMissingExtents(id.equals(copying.get(group)) ? 1 : 0)
                             .setAppliedIndex(1_000_000 - behind.getOrDefault(id, 0L))
                             .setRole(leader.equals(id) ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER);
                     members.forEach(member -> replica.addMembers(Member.newBuilder()
@@ -88,7 +92,11 @@ class RebalancePlannerTest {
                 change.members().stream()
                         .sorted((a, b) -> b.getPriority() - a.getPriority())
                         .forEach(member -> after.add(member.getNodeId()));
-                assertThat(after).hasSameSizeAs(before).doesNotHaveDuplicates();
+                assertThat(after).doesNotHaveDuplicates();
+                after.stream().filter(id -> !before.contains(id)).forEach(id -> copying.put(change.group(), id));
+                assertThat(after.stream().filter(id -> !id.equals(copying.get(change.group()))))
+                        .as("members that have all extents")
+                        .hasSize(3);
                 assertThat(after)
                         .as("a leader transfers leadership before it leaves")
                         .contains(before.get(0));
@@ -112,15 +120,20 @@ class RebalancePlannerTest {
 
         int settle(MembershipPolicy policy, int maxMoves) {
             for (int round = 0; round < 500; round++) {
-                List<MembershipStep> steps = new RebalancePlanner(policy, cluster()).moveReplicas(maxMoves);
+                List<MembershipStep> steps = new MembershipPlanner(policy, cluster()).plan();
+                if (steps.isEmpty()) {
+                    steps = new RebalancePlanner(policy, cluster()).moveReplicas(maxMoves);
+                }
                 if (steps.isEmpty()) {
                     steps = new RebalancePlanner(policy, cluster()).moveLeaders();
                 }
-                if (steps.isEmpty()) {
+                if (steps.isEmpty() && copying.isEmpty()) {
                     return round;
+                } else if (steps.isEmpty()) {
+                    copying.clear();
                 }
                 steps.forEach(this::execute);
-                assertThat(joining.size()).isLessThanOrEqualTo(maxMoves);
+                assertThat(joining.size() + copying.size()).isLessThanOrEqualTo(maxMoves);
             }
             throw new AssertionError("steps after 500 rounds");
         }

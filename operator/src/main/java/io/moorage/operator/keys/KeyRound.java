@@ -14,12 +14,10 @@ import io.moorage.protocol.DataKey;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.KeyNotes;
 import io.moorage.protocol.v1.KeyRing;
-import io.moorage.protocol.v1.NotedVolume;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.UnwrappedRing;
 import io.moorage.protocol.v1.WrappedKey;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -89,10 +87,12 @@ final class KeyRound {
      * Returns whether the ring was changed, so that another round should follow.
      *
      * @param mayStopReplica false while storage nodes are being restarted
+     * @param remembered {@link #dataKeys} of an earlier round
      */
-    boolean run(boolean mayStopReplica) {
+    boolean run(boolean mayStopReplica, List<DataKey> remembered) {
         if (!search.isComplete() && search.isReplaced()) {
-            // The wrapping key was overwritten. Running nodes still have the data keys.
+            // The wrapping key was overwritten. This process or running nodes still have the data keys.
+            remembered.forEach(search::add);
             forReplicas(
                     replica -> replica.getState() != ReplicaState.REPLICA_STATE_LOCKED,
                     address -> client.admin()
@@ -127,6 +127,11 @@ final class KeyRound {
         return hasChanged;
     }
 
+    /** Returns the data keys that this round has found or drawn. */
+    List<DataKey> dataKeys() {
+        return search.found();
+    }
+
     boolean hasFoundKeys() {
         return search.isComplete();
     }
@@ -137,13 +142,11 @@ final class KeyRound {
     }
 
     /** @param mayLock whether the wrapping key has been gone for so long that running replicas are to be locked */
-    void writeNotes(Collection<NotedVolume> noted, boolean mayLock) {
+    void writeNotes(KeyNotes.Builder noted, boolean mayLock) {
         boolean isRevoked = keys.isLocked()
                 ? search.isCertain()
                 : mayLock && group.description().getVolumes() > 0;
-        KeyNotes notes = KeyNotes.newBuilder()
-                .addAllVolumes(noted)
-                .setProblem(problem)
+        KeyNotes notes = noted.setProblem(problem)
                 .setRevoked(isRevoked)
                 .setOnlyInMemory(!search.isRingUsable() && !hasChanged)
                 .build();

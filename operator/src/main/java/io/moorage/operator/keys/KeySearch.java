@@ -9,6 +9,7 @@ import io.moorage.protocol.v1.KeyRing;
 import io.moorage.protocol.v1.WrappedKey;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -64,6 +65,11 @@ final class KeySearch {
 
     void add(DataKey key) {
         found.put(key.id(), key);
+    }
+
+    /** Returns the keys that were found. */
+    List<DataKey> found() {
+        return List.copyOf(found.values());
     }
 
     DataKey key(WrappedKey wrapped) {

@@ -13,18 +13,23 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.GroupIds;
+import io.moorage.protocol.DataKey;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentOwner;
+import io.moorage.protocol.v1.KeyNotes;
+import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.NotedVolume;
+import io.moorage.protocol.v1.PendingRelease;
 import io.moorage.protocol.v1.ReleaseExtents;
 import io.moorage.protocol.v1.ReplicaInfo;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -66,6 +71,12 @@ public final class KeyTasks {
 
         /** Null while the wrapping key is not known to be gone. */
         private volatile Instant goneSince;
+
+        /**
+         * The data keys of the last round that had all. They save a volume whose replicas all restart before its overwritten wrapping key
+         * is noticed. Forgotten when the wrapping key is gone, as the replicas forget them.
+         */
+        private volatile List<DataKey> dataKeys = List.of();
 
         GroupState(KeySources sources) {
             this.sources = sources;
@@ -172,28 +183,44 @@ public final class KeyTasks {
             return false;
         }
         Instant now = clock.instant();
-        Collection<NotedVolume> noted = group.keys().isLocked()
-                ? NotedVolumes.ofLocked(group.keys().notes(), volumes, cluster, around.isDeleted, now)
-                : listVolumes(client, group, volumes);
-        boolean hasChanged = round.run(!around.isUpdating);
+        KeyNotes.Builder noted = group.keys().notes().toBuilder();
+        if (group.keys().isLocked()) {
+            noted.clearVolumes()
+                    .addAllVolumes(
+                            NotedVolumes.ofLocked(group.keys().notes(), volumes, cluster, around.isDeleted, now));
+        } else if (group.leader().isPresent()) {
+            noteVolumes(client, group, volumes, noted);
+        }
+        boolean hasChanged = round.run(!around.isUpdating, state.dataKeys);
         state.goneSince = round.isKeyGone() ? Objects.requireNonNullElse(state.goneSince, now) : null;
-        round.writeNotes(noted, state.goneSince != null && !now.isBefore(state.goneSince.plus(GRACE)));
+        boolean mayLock = state.goneSince != null && !now.isBefore(state.goneSince.plus(GRACE));
+        if (round.hasFoundKeys()) {
+            state.dataKeys = round.dataKeys();
+        } else if (mayLock) {
+            state.dataKeys = List.of();
+        }
+        round.writeNotes(noted, mayLock);
         return hasChanged;
     }
 
-    private static Collection<NotedVolume> listVolumes(
-            MoorageClient client, GroupSnapshot group, List<Volume> volumes) {
-        List<NotedVolume> known = group.keys().notes().getVolumesList();
+    /** Notes the volumes of a running group, and where they have cold objects. Changes nothing if the group does not answer. */
+    private static void noteVolumes(
+            MoorageClient client, GroupSnapshot group, List<Volume> volumes, KeyNotes.Builder notes) {
         CallOptions strong = CallOptions.DEFAULT
                 .withConsistency(Consistency.CONSISTENCY_STRONG)
                 .withDeadline(NODE_TIMEOUT);
         try {
-            return group.leader().isEmpty()
-                    ? known
-                    : NotedVolumes.ofRunning(client.volumes(group.id(), strong), volumes);
+            var stored = client.calls()
+                    .listVolumes(group.id(), ListVolumesRequest.newBuilder(), strong)
+                    .getVolumesList();
+            List<PendingRelease> releases =
+                    group.description().getHasReleases() ? client.extents().releases(group.id()) : List.of();
+            notes.clearVolumes()
+                    .addAllVolumes(NotedVolumes.ofRunning(stored, volumes))
+                    .clearColdOwners()
+                    .addAllColdOwners(NotedVolumes.coldOwners(stored, releases));
         } catch (MoorageException e) {
             // The leader may lack a majority until this round has unlocked one.
-            return known;
         }
     }
 
@@ -205,8 +232,19 @@ public final class KeyTasks {
                         && keys.getNotes().getVolumesList().stream().allMatch(NotedVolume::getAbandoned));
     }
 
-    /** Frees the extents in data groups first, because nothing else remembers the group when its replicas are gone. */
+    /** Frees the extents in cold stores and data groups first, because nothing else remembers the group when its replicas are gone. */
     private void erase(StorageCluster cluster, MoorageClient client, ClusterSnapshot snapshot, GroupSnapshot home) {
+        try {
+            for (Extent owner : home.keys().notes().getColdOwnersList()) {
+                client.coldTier().objects(owner.getGroupId()).deleteAll(owner);
+            }
+        } catch (IOException e) {
+            events.warning(
+                    cluster,
+                    "CannotDeleteData",
+                    "locked group " + home.id() + " stays until its cold objects can be deleted: " + e.getMessage());
+            return;
+        }
         GroupIds ids = GroupIds.recovered(cluster, snapshot.successors());
         for (GroupSnapshot data : snapshot.groups()) {
             for (ExtentOwner owner : data.keys().exist()

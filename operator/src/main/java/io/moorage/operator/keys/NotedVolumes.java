@@ -1,5 +1,6 @@
 package io.moorage.operator.keys;
 
+import com.google.protobuf.ByteString;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.crds.CommonTypes.DeletionPolicy;
 import io.moorage.crds.StorageCluster;
@@ -7,8 +8,11 @@ import io.moorage.crds.StorageClusterStatus.DeletedVolume;
 import io.moorage.crds.Volume;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.StoredLabels;
+import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.KeyNotes;
 import io.moorage.protocol.v1.NotedVolume;
+import io.moorage.protocol.v1.PendingRelease;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -18,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Decides what the notes of a group say about its volumes. For a locked group this takes the place of {@code DeletedVolumes}. Pure. */
 public final class NotedVolumes {
@@ -35,6 +40,9 @@ public final class NotedVolumes {
                 .forEach(name ->
                         noted.put(name, NotedVolume.newBuilder().setName(name).build()));
         for (io.moorage.protocol.v1.Volume volume : stored) {
+            if (volume.hasTombstone()) {
+                continue;
+            }
             io.moorage.protocol.v1.VolumeSpec spec = volume.getSpec();
             noted.put(
                     spec.getName(),
@@ -52,6 +60,25 @@ public final class NotedVolumes {
         return noted.isEmpty()
                 ? List.of(NotedVolume.newBuilder().setAbandoned(true).build())
                 : noted.values();
+    }
+
+    /** Returns the cold stores and owner ids under which a group has objects, also of tombstones and of releases that are pending. */
+    static List<Extent> coldOwners(List<io.moorage.protocol.v1.Volume> stored, List<PendingRelease> releases) {
+        return Stream.concat(
+                        stored.stream()
+                                .flatMap(volume -> volume.getPlacementsList().stream()
+                                        .map(placement -> owner(placement.getGroupId(), volume.getOwnerId()))),
+                        releases.stream()
+                                .map(pending -> owner(
+                                        pending.getGroupId(),
+                                        pending.getRelease().getOwnerId())))
+                .filter(ColdPlaces::isCold)
+                .distinct()
+                .toList();
+    }
+
+    private static Extent owner(ByteString place, long ownerId) {
+        return Extent.newBuilder().setGroupId(place).setOwnerId(ownerId).build();
     }
 
     /**

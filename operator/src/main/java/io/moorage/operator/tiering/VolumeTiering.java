@@ -135,7 +135,8 @@ final class VolumeTiering {
         return failing;
     }
 
-    private boolean tryMove(Volume volume, StoredExtent extent, TierPolicy policy, long listedAtMs) {
+    private boolean tryMove(Volume volume, StoredExtent extent, TierPolicy policy, long listedAtMs)
+            throws InterruptedException {
         boolean isCold = ColdPlaces.isCold(extent.getPlace());
         ByteString store = isCold ? extent.getPlace().getGroupId() : policy.getAllowedStores(0);
         try {
@@ -146,6 +147,10 @@ final class VolumeTiering {
             }
             return true;
         } catch (IOException e) {
+            if (isCold && !moveProblems.containsKey(store)) {
+                // The audit may find another copy of a damaged object.
+                nextAudit = Instant.EPOCH;
+            }
             noteFailure(store, e);
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_DISK_FULL) {

@@ -27,17 +27,20 @@ import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.crds.VolumeStatusBuilder;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.testing.TestKubernetes;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.FormPolicy;
+import io.moorage.protocol.v1.ListExtentsResponse;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.Healer;
 import io.moorage.testkit.InProcessCluster;
+import io.moorage.testkit.MemoryObjectStore;
 import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
 import java.io.ByteArrayInputStream;
@@ -157,6 +160,7 @@ class KeyTasksTest {
         round();
         assertThat(group().keys().activeGeneration()).isEqualTo(3);
 
+        key = survivesARestartRightAfterItsKeyWasOverwritten();
         locksUntilTheKeyReturns(key);
         isErasedOnlyAfterItsTime();
     }
@@ -176,6 +180,16 @@ class KeyTasksTest {
         assertThat(group().description().getKeys().getOutdatedExtents()).isZero();
         declare("first", "a", 3);
         runUntil(() -> hasOnlyGeneration(3));
+    }
+
+    private ByteString survivesARestartRightAfterItsKeyWasOverwritten() throws Exception {
+        ByteString key = DataKey.random().secret();
+        setSecret("a", key);
+        nodes.stop(0);
+        nodes.start(0);
+        await().atMost(PATIENCE).ignoreExceptions().until(() -> group().keys().isLocked());
+        runUntil(() -> hasOnlyGeneration(3));
+        return key;
     }
 
     private void mistakesOnlyWarn() throws IOException {
@@ -212,7 +226,18 @@ class KeyTasksTest {
         await().atMost(PATIENCE).ignoreExceptions().untilAsserted(this::assertReadable);
     }
 
-    private void isErasedOnlyAfterItsTime() {
+    private void isErasedOnlyAfterItsTime() throws Exception {
+        MemoryObjectStore cold = new MemoryObjectStore();
+        nodes.client().coldTier().connect(id -> cold);
+        ListExtentsResponse listed = nodes.client().extents().list(group, volumeId, null, 1, 0);
+        nodes.client()
+                .tierMover()
+                .offload(
+                        group,
+                        nodes.status("v").volume(),
+                        listed.getExtents(0),
+                        ColdPlaces.id("cold", ""),
+                        listed.getNowMs());
         kubernetes.delete(Secret.class, "a");
         runUntil(() -> group().keys().isKeyUnavailable()
                 && group().keys().notes().getVolumes(0).getExpires());
@@ -220,8 +245,10 @@ class KeyTasksTest {
         runUntil(() -> !NotedVolumes.deleted(group(), cluster).isEmpty());
         round();
         assertThat(group().keys().keeps("v")).isTrue();
+        assertThat(cold.listPaths("")).isNotEmpty();
         now = now.plus(Duration.ofDays(2));
         runUntil(() -> !Files.exists(nodes.directory(0, group)));
+        assertThat(cold.listPaths("")).isEmpty();
     }
 
     private void start(int count) throws Exception {
