@@ -9,6 +9,7 @@ import io.moorage.api.kubernetes.KubernetesControlPlane;
 import io.moorage.api.kubernetes.KubernetesUsers;
 import io.moorage.api.security.AuditLog;
 import io.moorage.client.MoorageClient;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.config.ConfigException;
@@ -54,6 +55,8 @@ public final class ApiServerMain {
                     : TlsIdentity.open(Path.of(config.tls().directory()));
             MoorageClient client = new MoorageClient(
                     KubernetesControlPlane.seeds(kubernetes), config.limits().concurrentUploads(), identity);
+            ClusterKeys keys = config.s3().readEncryptionKeys();
+            client.setClusterKeys(() -> keys);
             KubernetesControlPlane plane = new KubernetesControlPlane(kubernetes, client);
             plane.start();
             KubernetesUsers users = new KubernetesUsers(kubernetes);

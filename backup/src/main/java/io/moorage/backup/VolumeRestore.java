@@ -9,6 +9,7 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.VolumeStore;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ListResponse;
@@ -134,13 +135,14 @@ public final class VolumeRestore {
             return null;
         }
         PutOptions options = new PutOptions(
-                saved.key(),
-                entry.getContentType(),
-                entry.getMetadataList(),
-                Precondition.getDefaultInstance(),
-                entry::getDigestsList,
-                entry::getAttributesList,
-                remaining(entry.getLock()));
+                        saved.key(),
+                        entry.getContentType(),
+                        entry.getMetadataList(),
+                        Precondition.getDefaultInstance(),
+                        entry::getDigestsList,
+                        entry::getAttributesList,
+                        remaining(entry.getLock()))
+                .withKeyName(EntryEncryption.keyName(entry.getAttributesList()));
         try (InputStream content = content(saved.node())) {
             store.put(options, content, saved.node().size(), OPTIONS);
             bytes.addAndGet(saved.node().size());

@@ -131,6 +131,11 @@ public class ApiServerFixture implements AutoCloseable {
         return server;
     }
 
+    /** Returns the API server's client of the storage nodes. */
+    public MoorageClient client() {
+        return client;
+    }
+
     /** Returns the URL of the S3 API. Its administrator is {@link TestUsers#ADMIN}. */
     public URI s3() {
         return URI.create(url() + "/s3");

@@ -244,6 +244,22 @@ class FormsTest {
     }
 
     @Test
+    void appendedBytesAreDeduplicatedWhenTheyAreJoined() throws Exception {
+        VolumeStore store = volume("appended", Codec.CODEC_NONE, 0, true);
+        byte[] bytes = content(8 * MIB);
+        put(store, "whole", bytes);
+        for (int at = 0; at < bytes.length; at += MIB / 16) {
+            store.append("log", "", ALWAYS, new ByteArrayInputStream(bytes, at, MIB / 16), MIB / 16, CALL);
+        }
+        await().atMost(LIMIT).until(() -> {
+            sweep(store);
+            return storedBytes("appended") == bytes.length;
+        });
+        assertThat(get(store, "log", CALL)).isEqualTo(bytes);
+        checkReferences(store);
+    }
+
+    @Test
     void chunkThatAllReplicasHaveLostIsUploadedAgain() throws Exception {
         VolumeStore store = volume("lost", Codec.CODEC_NONE, 0, true);
         byte[] bytes = content(100_003);

@@ -11,6 +11,7 @@ import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.control.ControlPlane.VolumeRequest;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.protocol.v1.Consistency;
@@ -75,6 +76,8 @@ public final class S3Fixture implements BeforeAllCallback {
         try {
             Path directory = Files.createTempDirectory("moorage-s3");
             RestCluster cluster = new RestCluster(directory, RestCluster.LIMITS);
+            ClusterKeys keys = ClusterKeys.read("keys", Path.of(keys(directory)));
+            cluster.client.setClusterKeys(() -> keys);
             int apiPort = FreePorts.one();
             int port = FreePorts.one();
             TestUsers users = new TestUsers();
@@ -201,6 +204,15 @@ public final class S3Fixture implements BeforeAllCallback {
     /** Returns a client of the storage nodes. */
     public static MoorageClient client() {
         return running.cluster().client;
+    }
+
+    /** Returns the directory with the data of all storage nodes. */
+    public static Path directory() {
+        return running.directory();
+    }
+
+    public static ClusterKeys clusterKeys() {
+        return ClusterKeys.read("keys", directory().resolve("keys"));
     }
 
     public static KubernetesClient kubernetes() {

@@ -14,9 +14,11 @@ import io.moorage.client.transfer.ContentWriter.FilePart;
 import io.moorage.client.transfer.ExtentJoiner;
 import io.moorage.client.transfer.StoredReader;
 import io.moorage.client.transfer.UnreadableSearch;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Compose;
+import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.Copy;
 import io.moorage.protocol.v1.CopyAsOf;
@@ -96,7 +98,7 @@ record GroupVolumeStore(
         CallOptions effective = effective(call);
         return writer.write(
                 volume,
-                new FilePart(options.contentType(), options.position()),
+                new FilePart(options.contentType(), options.position(), options.keyName()),
                 body,
                 length,
                 effective,
@@ -123,12 +125,14 @@ record GroupVolumeStore(
             String key, String contentType, Precondition precondition, InputStream body, long length, CallOptions call)
             throws IOException {
         CallOptions effective = effective(call);
+        Precondition guarded = guardEncryption(key, precondition, effective);
+        String keyName = EntryEncryption.keyName(List.of(guarded.getHasAttribute()));
         Append.Builder append =
-                Append.newBuilder().setKey(key).setContentType(contentType).setPrecondition(precondition);
+                Append.newBuilder().setKey(key).setContentType(contentType).setPrecondition(guarded);
         CountingInputStream counted = new CountingInputStream(body);
         EntryChange change = writer.write(
                 volume,
-                new FilePart(contentType, FilePart.APPENDED),
+                new FilePart(contentType, FilePart.APPENDED, keyName),
                 counted,
                 length,
                 effective,
@@ -137,9 +141,42 @@ record GroupVolumeStore(
                 volume,
                 change.getEntry().getSize(),
                 counted.getCount(),
+                !keyName.isEmpty(),
                 () -> open(key, CallOptions.DEFAULT),
                 join -> submit(Command.newBuilder().setJoinExtents(join), CallOptions.DEFAULT));
         return change;
+    }
+
+    /** Makes an append fail unless its bytes are encrypted as those of the entry are. Sealed entries take no appends. */
+    private Precondition guardEncryption(String key, Precondition precondition, CallOptions call) {
+        if (precondition.hasHasAttribute()) {
+            return precondition;
+        }
+        // Clusters without keys are spared this read.
+        List<MetadataItem> attributes = channels.clusterKeys().current().isEmpty()
+                ? List.of()
+                : stat(key, call.withConsistency(Consistency.CONSISTENCY_QUORUM))
+                        .map(Entry::getAttributesList)
+                        .orElse(List.of());
+        return EntryEncryption.keyName(attributes).isEmpty()
+                ? precondition.toBuilder()
+                        .setLacksAttribute(EntryEncryption.ATTRIBUTE)
+                        .build()
+                : precondition.toBuilder()
+                        .setHasAttribute(EntryEncryption.find(attributes).orElseThrow())
+                        .build();
+    }
+
+    @Override
+    public int storeFormat() {
+        if (directory.recentSnapshot().group(volume.group()).isEmpty()) {
+            directory.refresh();
+        }
+        return directory
+                .recentSnapshot()
+                .group(volume.group())
+                .map(home -> home.description().getStoreFormat())
+                .orElse(0);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.moorage.client;
 
 import io.moorage.client.cold.ColdTier;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.kv.GroupKv;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.LeaseRenewer;
@@ -23,6 +24,7 @@ import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.Volume;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Client of a cluster of storage nodes: finds leaders, routes calls, retries them, and streams data. One instance per
@@ -97,6 +99,11 @@ public final class MoorageClient implements AutoCloseable {
     /** Returns the access to cold stores. Cold extents cannot be read until it is connected. */
     public ColdTier coldTier() {
         return channels.coldTier();
+    }
+
+    /** Sets where the keys for SSE-S3 come from. Without them, entries that name a key can be neither read nor written. */
+    public void setClusterKeys(Supplier<ClusterKeys> source) {
+        channels.setClusterKeys(source);
     }
 
     public TierMover tierMover() {

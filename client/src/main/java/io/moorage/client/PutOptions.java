@@ -20,6 +20,7 @@ import java.util.function.Supplier;
  *     with unique names, at most 16 KiB. May throw as well
  * @param lock default instance = none
  * @param position for a part of an upload: about where it will begin in the whole file, which decides the length of chunks
+ * @param keyName the cluster's key that the attributes will name, see {@link io.moorage.protocol.EntryEncryption}; "": none
  */
 public record PutOptions(
         String key,
@@ -29,7 +30,8 @@ public record PutOptions(
         Supplier<List<Digest>> digests,
         Supplier<List<MetadataItem>> attributes,
         ObjectLock lock,
-        long position) {
+        long position,
+        String keyName) {
     /** For a whole file. */
     public PutOptions(
             String key,
@@ -39,7 +41,7 @@ public record PutOptions(
             Supplier<List<Digest>> digests,
             Supplier<List<MetadataItem>> attributes,
             ObjectLock lock) {
-        this(key, contentType, metadata, precondition, digests, attributes, lock, 0);
+        this(key, contentType, metadata, precondition, digests, attributes, lock, 0, "");
     }
 
     /** Without attributes and lock. */
@@ -50,6 +52,10 @@ public record PutOptions(
             Precondition precondition,
             Supplier<List<Digest>> digests) {
         this(key, contentType, metadata, precondition, digests, List::of, ObjectLock.getDefaultInstance());
+    }
+
+    public PutOptions withKeyName(String name) {
+        return new PutOptions(key, contentType, metadata, precondition, digests, attributes, lock, position, name);
     }
 
     public static PutOptions of(String key) {

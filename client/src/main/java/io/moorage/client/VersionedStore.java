@@ -22,6 +22,8 @@ import java.util.Optional;
  * is retried takes effect once. Every method throws {@link MoorageException}. Thread-safe.
  */
 public interface VersionedStore {
+    /** Returns the store format that the home group had a moment ago; 0 if that is not known. */
+    int storeFormat();
 
     /**
      * How to join parts into one entry. Immutable.

@@ -23,6 +23,7 @@ import io.moorage.operator.common.ClusterClients;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Names;
 import io.moorage.operator.common.RetriedErrors;
+import io.moorage.operator.keys.KeySources;
 import io.moorage.operator.replication.VolumeSites;
 import io.moorage.operator.user.StorageUserReconciler;
 import io.moorage.operator.volume.DeletedVolumes;
@@ -82,9 +83,10 @@ public final class MoorageOperator implements AutoCloseable {
         certificates = new ClusterCertificates(events, registry, clock);
         RepositoryAccess repositories =
                 new RepositoryAccess(kubernetes, config.namespace().isEmpty());
-        clients = new ClusterClients(
-                cluster -> certificates.identity(cluster, kubernetes),
-                (cluster, client) -> client.coldTier().connect(repositories.coldStores(cluster)));
+        clients = new ClusterClients(cluster -> certificates.identity(cluster, kubernetes), (cluster, client) -> {
+            client.coldTier().connect(repositories.coldStores(cluster));
+            client.setClusterKeys(KeySources.clusterKeys(kubernetes, cluster));
+        });
         catalogs = new VolumeCatalogs(cluster -> new GrpcVolumeOperations(clients.get(cluster, kubernetes)), clock);
         Platform platform = new Platform(
                 config.namespace(),

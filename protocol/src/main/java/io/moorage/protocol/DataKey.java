@@ -1,16 +1,17 @@
 package io.moorage.protocol;
 
+import static io.moorage.protocol.AesGcm.FRAME_BYTES;
+import static io.moorage.protocol.AesGcm.TAG_BYTES;
+
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
-import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
-import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
@@ -23,30 +24,26 @@ import javax.crypto.spec.SecretKeySpec;
  * <p>Several nodes use one key for years, which is too many messages for random nonces (NIST SP 800-38D, section 8.3). So each instance
  * draws a salt, derives a subkey from it with HMAC-SHA256, and counts its messages. It draws the next salt after about 4 GiB. The nonce
  * consists of the counter, the number of the frame and a mark of the last frame, so frames cannot be reordered or cut off (STREAM, Hoang
- * et al. 2015). There are frames because the cipher of JDK 17 is 25 times slower for long messages. Thread-safe.
+ * et al. 2015). Thread-safe.
  */
 public final class DataKey {
-    public static final int BYTES = 32;
+    public static final int BYTES = AesGcm.KEY_BYTES;
 
     /** Takes the place of a key's id for data that is not encrypted. */
     public static final long PLAIN = 0;
 
     private static final int SALT_BYTES = 12;
     private static final int HEADER_BYTES = SALT_BYTES + Integer.BYTES;
-    private static final int TAG_BYTES = 16;
-    private static final int FRAME_BYTES = 64 << 10;
+
     private static final long SUBKEY_LIMIT_BYTES = 4L << 30;
     private static final int MAX_CACHED_SUBKEYS = 1024;
-    private static final SecureRandom RANDOM = new SecureRandom();
-    private static final ThreadLocal<Cipher> CIPHERS =
-            ThreadLocal.withInitial(() -> BulkCrypto.cipher("AES/GCM/NoPadding"));
 
     private final ByteString secret;
     private final long id;
     private final Map<ByteString, SecretKeySpec> subkeys = new ConcurrentHashMap<>();
 
     /** Guarded by this, as are the next two. */
-    private final byte[] salt = new byte[SALT_BYTES];
+    private byte[] salt;
 
     private int counter;
     private long sealedBytes = SUBKEY_LIMIT_BYTES;
@@ -61,9 +58,7 @@ public final class DataKey {
     }
 
     public static DataKey random() {
-        byte[] secret = new byte[BYTES];
-        RANDOM.nextBytes(secret);
-        return new DataKey(ByteString.copyFrom(secret));
+        return new DataKey(ByteString.copyFrom(AesGcm.randomBytes(BYTES)));
     }
 
     /** Identifies the key and reveals nothing about it. Never {@link #PLAIN}. */
@@ -131,7 +126,7 @@ public final class DataKey {
 
     private synchronized void writeHeader(byte[] sealed) {
         if (sealedBytes >= SUBKEY_LIMIT_BYTES) {
-            RANDOM.nextBytes(salt);
+            salt = AesGcm.randomBytes(SALT_BYTES);
             counter = 0;
             sealedBytes = 0;
         }
@@ -146,13 +141,12 @@ public final class DataKey {
         }
         SecretKeySpec subkey = subkeys.computeIfAbsent(
                 ByteString.copyFrom(sealed, 0, SALT_BYTES), drawn -> new SecretKeySpec(derive(drawn), "AES"));
-        byte[] nonce = ByteBuffer.allocate(12)
+        byte[] nonce = ByteBuffer.allocate(AesGcm.NONCE_BYTES)
                 .put(sealed, SALT_BYTES, Integer.BYTES)
                 .putInt(frame)
                 .putInt(frame == frames - 1 ? 1 : 0)
                 .array();
-        Cipher cipher = CIPHERS.get();
-        cipher.init(mode, subkey, new GCMParameterSpec(TAG_BYTES * Byte.SIZE, nonce));
+        Cipher cipher = AesGcm.cipher(mode, subkey, nonce);
         cipher.updateAAD(context);
         return cipher;
     }

@@ -12,6 +12,11 @@ public final class ExtentForms {
         return extent.getForm().getEncodedLength() != 0;
     }
 
+    /** Whether a key of the cluster wraps the key of the extent. */
+    public static boolean hasWrappedKey(Extent extent) {
+        return !extent.getForm().getKeyName().isEmpty();
+    }
+
     /** Whether the extent can be found by its content. */
     public static boolean isChunk(Extent extent) {
         return !extent.getForm().getChunkHash().isEmpty();

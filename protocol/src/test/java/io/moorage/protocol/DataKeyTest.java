@@ -3,12 +3,22 @@ package io.moorage.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class DataKeyTest {
+    @Test
+    void opensWhatAnEarlierBuildSealed() throws Exception {
+        byte[] sealed = Base64.getDecoder().decode("vs5SIqxWs9wWEoQ0AAAAAG/jP9IVF64YiNs+95zJzMlIf5W/2Nc=");
+        assertThat(new DataKey(ByteString.copyFrom(new byte[32])).open(sealed, new byte[] {1}))
+                .asString()
+                .isEqualTo("former");
+    }
+
     private static final int FRAME = 64 << 10;
     private static final byte[] CONTEXT = {1};
 

@@ -1,5 +1,6 @@
 package io.moorage.api.config;
 
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.ConfigSource;
 import java.nio.file.Path;
@@ -136,6 +137,11 @@ public record ApiConfig(
      */
     public record S3(
             String host, int port, String region, List<String> domains, int daySeconds, String encryptionKeysFile) {
+        public ClusterKeys readEncryptionKeys() {
+            return ClusterKeys.read(
+                    "s3.encryption-keys-file", encryptionKeysFile == null ? null : Path.of(encryptionKeysFile));
+        }
+
         public static final S3 WITHOUT_PORT = new S3(null, -1, null, null, 0, null);
 
         public S3 {

@@ -94,7 +94,7 @@ public final class FileWrites {
         if (offset != null) {
             condition.setSize(HttpExchange.number("X-Append-Offset", offset, 0, Long.MAX_VALUE));
         }
-        condition.setLacksAttribute(EncryptedEntries.ATTRIBUTE);
+
         try {
             answer(
                     exchange,

@@ -5,7 +5,6 @@ import io.javalin.config.JavalinConfig;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.moorage.api.cluster.VolumeSettings;
 import io.moorage.api.config.ApiConfig;
-import io.moorage.api.config.ClusterKeys;
 import io.moorage.api.http.Listener;
 import io.moorage.api.s3.auth.SignatureV4Verifier;
 import io.moorage.api.s3.bucket.Authorization;
@@ -18,7 +17,6 @@ import io.moorage.api.s3.object.ObjectDeletes;
 import io.moorage.api.s3.sts.SecurityTokenService;
 import io.moorage.api.security.AuditLog;
 import io.moorage.client.control.ControlPlane;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -49,9 +47,7 @@ public final class S3Server implements AutoCloseable {
             AtomicBoolean accessLog,
             AuditLog audit) {
         Authorization authorization = new Authorization(registry);
-        String keysFile = config.s3().encryptionKeysFile();
-        ObjectEncryption encryption = new ObjectEncryption(
-                ClusterKeys.read("s3.encryption-keys-file", keysFile == null ? null : Path.of(keysFile)));
+        ObjectEncryption encryption = new ObjectEncryption(config.s3().readEncryptionKeys());
         Duration lifecycleDay = Duration.ofSeconds(config.s3().daySeconds());
         deletes = new ObjectDeletes(authorization);
         routes = new S3Routes(

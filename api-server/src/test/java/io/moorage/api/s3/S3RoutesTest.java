@@ -3,7 +3,6 @@ package io.moorage.api.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.moorage.api.config.ClusterKeys;
 import io.moorage.api.s3.S3Routes.Route;
 import io.moorage.api.s3.auth.BucketPolicy;
 import io.moorage.api.s3.bucket.Authorization;
@@ -17,6 +16,7 @@ import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Target;
 import io.moorage.api.s3.object.FormUploads;
 import io.moorage.api.s3.object.ObjectDeletes;
+import io.moorage.client.form.ClusterKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.moorage.backup.replication;
 
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
 import java.nio.charset.StandardCharsets;
@@ -37,12 +38,11 @@ final class MirroredObjects {
                 && !UNPORTABLE.matcher(key).find();
     }
 
-    /** Whether an entry fits the limits of S3 and has no server-side encryption, which the target could not decrypt. */
+    /** Whether an entry fits the limits of S3 and has no server-side encryption, which the target could not decrypt or would not keep. */
     static boolean canStore(Entry entry) {
         Map<String, String> headers = headers(entry);
         return isPortable(entry.getKey())
-                && entry.getAttributesList().stream()
-                        .noneMatch(item -> item.getName().equals("s3.encryption"))
+                && EntryEncryption.find(entry.getAttributesList()).isEmpty()
                 && headers.keySet().stream().allMatch(HEADER_NAME.asMatchPredicate())
                 && bytes(headers, METADATA) <= MAX_METADATA_BYTES
                 && bytes(headers, "") <= MAX_HEADER_BYTES;

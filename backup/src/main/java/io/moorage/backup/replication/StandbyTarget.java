@@ -4,6 +4,7 @@ import com.google.common.hash.Hashing;
 import io.moorage.backup.replication.ReplicationTarget.SharedPrefix;
 import io.moorage.client.EntryReader;
 import io.moorage.client.RangeInputStream;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.v1.BeginRound;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ReplicationRound;
@@ -31,13 +32,18 @@ public final class StandbyTarget implements ReplicationTarget {
 
     private final Transport transport;
 
+    /** From the greeting, with which each round begins. */
+    private volatile boolean knowsKeyNames;
+
     public StandbyTarget(Transport transport) {
         this.transport = transport;
     }
 
     @Override
     public ReplicationState greet(ReplicationState sender) throws IOException {
-        return call(StandbyRequest.newBuilder().setGreet(sender)).getState();
+        StandbyResponse response = call(StandbyRequest.newBuilder().setGreet(sender));
+        knowsKeyNames = response.getKnowsKeyNames();
+        return response.getState();
     }
 
     @Override
@@ -54,6 +60,11 @@ public final class StandbyTarget implements ReplicationTarget {
     public void put(ReplicationState session, EntryReader reader, SharedPrefix shared) throws IOException {
         Entry entry = reader.entry().toBuilder().clearExtents().build();
         long size = entry.getSize();
+        String keyName = EntryEncryption.keyName(entry.getAttributesList());
+        if (!keyName.isEmpty() && !knowsKeyNames) {
+            throw new IOException(
+                    "it has SSE-S3 or SSE-KMS, and the standby would store it unencrypted; upgrade that site");
+        }
         if (size > 0 && shared.length() == size) {
             call(request(session).setPut(entry).setContent(fromBase(session, shared)));
         } else if (shared.length() < MIN_SHARED_BYTES && size <= ReplicationTarget.partBytes(size)) {
@@ -61,6 +72,7 @@ public final class StandbyTarget implements ReplicationTarget {
         } else {
             String identity = session.getIncoming().getCheckpoint().getId() + "/" + entry.getKey();
             StandbyRequest upload = request(session)
+                    .setKeyName(keyName)
                     .setUpload(Hashing.sha256().hashUnencodedChars(identity).toString())
                     .build();
             long offset = call(upload.toBuilder().setMeasureUpload(true)).getUploadedBytes();

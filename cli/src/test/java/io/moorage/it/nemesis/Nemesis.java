@@ -62,7 +62,7 @@ final class Nemesis {
     private final Map<String, Integer> injected = new TreeMap<>();
     private final List<Period> periods = new ArrayList<>();
     private final Interruptions interruptions;
-    private long movedBytes;
+    private String moves = "";
 
     /** The time from the begin of a fault to the begin of the next one, by System.nanoTime(). */
     private record Period(String fault, long fromNanos, long toNanos) {}
@@ -96,6 +96,7 @@ final class Nemesis {
                 ApiServerFixture api = new ApiServerFixture(
                         cluster.clients().get(0), cluster.volume().group())) {
             api.createBucket(cluster.volume().name());
+            cluster.extentWorker().tiers().ifPresent(tiers -> tiers.connect(api.client()));
             if (Boolean.getBoolean("nemesis.encrypted")) {
                 TestControlPlane.changeSettings(
                         cluster.clients().get(0),
@@ -140,7 +141,7 @@ final class Nemesis {
                 operations.put(workload.name(), workload.counts());
             }
         }
-        return new Report(seed, length, commandToRepeat(), injected, movedBytes, operations, anomalies);
+        return new Report(seed, length, commandToRepeat(), injected, moves, operations, anomalies);
     }
 
     static List<Workload> workloads(VolumeClients volume, int maxFileSize) throws IOException {
@@ -174,7 +175,8 @@ final class Nemesis {
                 workload.deleteVolumes();
             }
             List<String> differences = cluster.extentWorker().finish();
-            movedBytes = cluster.extentWorker().movedBytes();
+            moves = (cluster.extentWorker().movedBytes() >> 20) + " MiB between groups"
+                    + cluster.extentWorker().tiers().map(tiers -> ", " + tiers).orElse("");
             cluster.awaitCaughtUp();
             return differences.stream()
                     .map(difference -> new Anomaly("extents", difference, timeline.faults()))
@@ -253,7 +255,8 @@ final class Nemesis {
         String names = faults.stream().map(Fault::name).collect(Collectors.joining(","));
         return "SEED=" + seed + " ROUNDS=1 SECONDS_EACH=" + length.toSeconds() + " NODES=" + nodes + " FAULTS=" + names
                 + " WORKLOADS=" + String.join(",", workloadNames) + " ENCRYPTED="
-                + Boolean.getBoolean("nemesis.encrypted") + " bench/nemesis.sh";
+                + Boolean.getBoolean("nemesis.encrypted") + " COLD=" + Boolean.getBoolean("nemesis.cold")
+                + " bench/nemesis.sh";
     }
 
     /**
@@ -336,7 +339,7 @@ final class Nemesis {
      *
      * @param length of the time with faults
      * @param injected number of injections by fault
-     * @param movedBytes from one group to another
+     * @param moves of extents
      * @param operations by workload
      */
     record Report(
@@ -344,7 +347,7 @@ final class Nemesis {
             Duration length,
             String commandToRepeat,
             Map<String, Integer> injected,
-            long movedBytes,
+            String moves,
             Map<String, Counts> operations,
             List<Anomaly> anomalies) {
         private static final int ANOMALIES_SHOWN = 5;
@@ -366,7 +369,7 @@ final class Nemesis {
                     text.append("  ").append(name).append(": ").append(counts).append('\n'));
             Counts total = operations.values().stream().reduce(Counts.NONE, Counts::plus);
             text.append("  all: ").append(total).append('\n');
-            text.append("  moved between groups: ").append(movedBytes >> 20).append(" MiB\n");
+            text.append("  moved: ").append(moves).append('\n');
             text.append("  anomalies: ").append(anomalies.size()).append('\n');
             anomalies.stream()
                     .limit(ANOMALIES_SHOWN)

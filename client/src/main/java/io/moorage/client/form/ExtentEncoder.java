@@ -4,6 +4,7 @@ import static io.moorage.client.form.FrameCipher.FRAME_BYTES;
 import static io.moorage.client.form.FrameCipher.TAG_BYTES;
 
 import com.google.protobuf.ByteString;
+import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Extent;
@@ -75,7 +76,7 @@ public final class ExtentEncoder {
         if (policy.getKeyGeneration() == 0) {
             return maxLength;
         }
-        byte[] key = FrameCipher.randomKey();
+        byte[] key = AesGcm.randomBytes(AesGcm.KEY_BYTES);
         cipher = new FrameCipher(key);
         form.setKey(ByteString.copyFrom(key)).setKeyGeneration(policy.getKeyGeneration());
         return maxLength + frames(maxLength) * TAG_BYTES;

@@ -1,13 +1,11 @@
 package io.moorage.client.form;
 
+import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.BulkCrypto;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
-import java.security.SecureRandom;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
-import javax.crypto.SecretKey;
-import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
@@ -17,16 +15,11 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public final class FrameCipher {
     /** Plain bytes of each frame but the last. */
-    public static final int FRAME_BYTES = 64 * 1024;
+    public static final int FRAME_BYTES = AesGcm.FRAME_BYTES;
 
-    public static final int TAG_BYTES = 16;
+    public static final int TAG_BYTES = AesGcm.TAG_BYTES;
 
-    private static final int KEY_BYTES = 32;
-    private static final int NONCE_BYTES = 12;
-    private static final SecureRandom RANDOM = new SecureRandom();
-
-    private final SecretKey key;
-    private final Cipher cipher = BulkCrypto.cipher("AES/GCM/NoPadding");
+    private final SecretKeySpec key;
 
     /** The callers' buffers may be long, see {@link BulkCrypto}. */
     private final byte[] input = new byte[FRAME_BYTES + TAG_BYTES];
@@ -36,12 +29,6 @@ public final class FrameCipher {
     /** @param key 32 bytes that encrypt no other stream */
     public FrameCipher(byte[] key) {
         this.key = new SecretKeySpec(key, "AES");
-    }
-
-    public static byte[] randomKey() {
-        byte[] key = new byte[KEY_BYTES];
-        RANDOM.nextBytes(key);
-        return key;
     }
 
     /** Appends a frame and its tag to {@code out}. */
@@ -55,12 +42,12 @@ public final class FrameCipher {
     }
 
     private void run(int mode, long frame, boolean isLast, ByteBuffer in, ByteBuffer out) {
-        byte[] nonce = ByteBuffer.allocate(NONCE_BYTES)
+        byte[] nonce = ByteBuffer.allocate(AesGcm.NONCE_BYTES)
                 .putInt(isLast ? 1 : 0)
                 .putLong(frame)
                 .array();
         try {
-            cipher.init(mode, key, new GCMParameterSpec(8 * TAG_BYTES, nonce));
+            Cipher cipher = AesGcm.cipher(mode, key, nonce);
             int length = in.remaining();
             in.get(input, 0, length);
             out.put(output, 0, cipher.doFinal(input, 0, length, output));

@@ -1,6 +1,7 @@
 package io.moorage.client.form;
 
 import com.google.protobuf.ByteString;
+import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.FormPolicy;
@@ -29,7 +30,7 @@ public final class SavingsEstimate {
     /** Bytes on each replica with one compression. */
     public record Row(String compression, long bytes, long deduplicatedBytes) {}
 
-    private final Chunker chunker = new Chunker(ByteString.copyFrom(FrameCipher.randomKey()));
+    private final Chunker chunker = new Chunker(ByteString.copyFrom(AesGcm.randomBytes(32)));
     private final List<ExtentEncoder> encoders =
             CHOICES.stream().map(ExtentEncoder::new).toList();
     private final long[] totals = new long[CHOICES.size()];

@@ -210,7 +210,6 @@ public final class FormRewrite {
                             volume,
                             reader,
                             new ExtentJoiner.Run(first, end),
-                            position,
                             join -> submit(Command.newBuilder().setJoinExtents(join)));
                     return bytes;
                 }
@@ -225,6 +224,7 @@ public final class FormRewrite {
         return !extent.getInline()
                 && !ColdPlaces.isCold(extent)
                 && !ExtentForms.isChunk(extent)
+                && !ExtentForms.hasWrappedKey(extent)
                 && extent.getForm().getRevision() < state.getFormRevision()
                 && (extent.getOwnerId() == 0 || extent.getOwnerId() == state.getOwnerId());
     }
@@ -244,7 +244,11 @@ public final class FormRewrite {
                     bytes += Math.min(old.getLength(), ExtentEncoder.PIECE_BYTES);
                     continue;
                 }
-                Extent copy = upload.write(open(old, old.getLength()), old.getLength(), old.getIdHigh())
+                Extent copy = upload.write(
+                                open(old, old.getLength()),
+                                old.getLength(),
+                                old.getForm().getKeyName(),
+                                old.getIdHigh())
                         .build();
                 if (copy.getLength() != old.getLength() || copy.getCrc32C() != old.getCrc32C()) {
                     throw new MoorageException(
@@ -267,7 +271,12 @@ public final class FormRewrite {
 
     private boolean needsNewBytes(Extent extent) throws IOException {
         ExtentForm form = extent.getForm();
-        if (form.getKeyGeneration() != policy.getKeyGeneration()) {
+        if (ExtentForms.hasWrappedKey(extent)) {
+            // The volume's keys do not concern it. And if its own is gone, it must not hold up their rotation for ever.
+            if (!stored.hasKeyOf(extent)) {
+                return false;
+            }
+        } else if (form.getKeyGeneration() != policy.getKeyGeneration()) {
             return true;
         }
         if (ColdPlaces.isCold(extent)) {

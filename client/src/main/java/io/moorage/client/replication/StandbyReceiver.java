@@ -9,6 +9,7 @@ import io.moorage.client.VersionedStore.ComposeOptions;
 import io.moorage.client.VersionedStore.CopyOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.VolumeStore;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.BeginRound;
 import io.moorage.protocol.v1.ByteRange;
@@ -74,7 +75,8 @@ final class StandbyReceiver {
             case GREET ->
                 response.setState(replication.update(own -> RoleChanges.observe(own, request.getGreet())).toBuilder()
                                 .clearFence())
-                        .setEncrypted(replication.read().getSpec().getForm().getKeyGeneration() > 0);
+                        .setEncrypted(replication.read().getSpec().getForm().getKeyGeneration() > 0)
+                        .setKnowsKeyNames(true);
             case BEGIN -> response.setState(begin(request.getBegin()));
             case ADVANCE ->
                 replication.set(inRound(replication.read(), request.getAdvance())
@@ -152,15 +154,18 @@ final class StandbyReceiver {
             verify((int) content.getChecksum().getValue());
             return entry.getDigestsList();
         };
+        String keyName =
+                request.hasPutPart() ? request.getKeyName() : EntryEncryption.keyName(entry.getAttributesList());
         store.put(
                 new PutOptions(
-                        key,
-                        entry.getContentType(),
-                        entry.getMetadataList(),
-                        ALWAYS,
-                        verifiedDigests,
-                        entry::getAttributesList,
-                        lock(entry)),
+                                key,
+                                entry.getContentType(),
+                                entry.getMetadataList(),
+                                ALWAYS,
+                                verifiedDigests,
+                                entry::getAttributesList,
+                                lock(entry))
+                        .withKeyName(keyName),
                 content,
                 length,
                 fenced);

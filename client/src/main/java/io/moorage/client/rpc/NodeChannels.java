@@ -4,6 +4,7 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.moorage.client.cold.ColdTier;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.netty.channel.ChannelOption;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * gRPC connections to storage nodes, opened at first use. Each node has one for calls and one for bulk data, so that a
@@ -28,6 +30,7 @@ public final class NodeChannels implements AutoCloseable {
     private final ChannelCredentials credentials;
     private final ReadBudget readBudget;
     private final ColdTier coldTier = new ColdTier();
+    private volatile Supplier<ClusterKeys> clusterKeys = () -> ClusterKeys.NONE;
 
     /**
      * @param identity certificate of this process; null for nodes without TLS
@@ -56,6 +59,14 @@ public final class NodeChannels implements AutoCloseable {
     /** Returns the access to extents that are not on storage nodes. */
     public ColdTier coldTier() {
         return coldTier;
+    }
+
+    public ClusterKeys clusterKeys() {
+        return clusterKeys.get();
+    }
+
+    public void setClusterKeys(Supplier<ClusterKeys> source) {
+        clusterKeys = source;
     }
 
     private ManagedChannel open(String address) {

@@ -28,6 +28,7 @@ public final class ContentReader implements EntryReader {
 
     private final Entry entry;
     private final Optional<ByteString> content;
+    private final StoredReader stored;
     private final ExtentDecoder decoder;
     private final Supplier<Optional<Entry>> relocate;
     private final Runnable onClose;
@@ -45,6 +46,7 @@ public final class ContentReader implements EntryReader {
             Runnable onClose) {
         this.entry = entry;
         this.content = content;
+        this.stored = stored;
         this.decoder = new ExtentDecoder(stored);
         this.relocate = relocate;
         this.onClose = onClose;
@@ -87,14 +89,14 @@ public final class ContentReader implements EntryReader {
         }
     }
 
-    private static List<Extent> ranges(Entry entry, long offset, long length) {
+    private List<Extent> ranges(Entry entry, long offset, long length) {
         List<Extent> ranges = new ArrayList<>();
         long position = 0;
         for (Extent extent : entry.getExtentsList()) {
             long from = Math.max(offset, position);
             long to = Math.min(offset + length, position + extent.getLength());
             if (from < to) {
-                ranges.add(ExtentRanges.part(extent, (int) (from - position), (int) (to - from)));
+                ranges.add(ExtentRanges.part(stored.withPlainKey(extent), (int) (from - position), (int) (to - from)));
             }
             position += extent.getLength();
         }

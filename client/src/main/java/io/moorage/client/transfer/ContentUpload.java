@@ -5,6 +5,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.form.BodyBuffer;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.form.ExtentEncoder;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
@@ -40,7 +41,13 @@ public final class ContentUpload implements AutoCloseable {
 
     private final GroupCalls calls;
     private final CallOptions options;
-    private final ExtentEncoder encoder;
+    private final FormPolicy policy;
+    private final ExtentEncoder usualEncoder;
+
+    /** Encrypts also if the volume does not; null until an extent names a key. */
+    private ExtentEncoder encryptingEncoder;
+
+    private final Supplier<ClusterKeys> keys;
     private final int formRevision;
     private final Supplier<ExtentUpload> startRun;
     private final List<ExtentUpload> uploads = new ArrayList<>();
@@ -56,23 +63,30 @@ public final class ContentUpload implements AutoCloseable {
             CallOptions options,
             FormPolicy policy,
             int formRevision,
+            Supplier<ClusterKeys> keys,
             Supplier<ExtentUpload> startRun) {
         this.calls = calls;
         // The key belongs to the command that commits the entry. With it, a group would take a second hold for a retry
         // of the first.
         this.options = options.withIdempotencyKey(Optional.empty());
-        this.encoder = new ExtentEncoder(policy);
+        this.policy = policy;
+        this.usualEncoder = new ExtentEncoder(policy);
+        this.keys = keys;
         this.formRevision = formRevision;
         this.startRun = startRun;
     }
 
     /** Sends the next bytes of a body, at least one, as a new extent. */
-    Extent.Builder write(BodyBuffer body, int maxBytes) throws IOException {
-        return write(body, maxBytes, ThreadLocalRandom.current().nextLong());
+    Extent.Builder write(BodyBuffer body, int maxBytes, String keyName) throws IOException {
+        return write(body, maxBytes, keyName, ThreadLocalRandom.current().nextLong());
     }
 
-    /** @param idHigh high half of the extent's id, which stays the same in all its places and forms */
-    public Extent.Builder write(BodyBuffer body, int maxBytes, long idHigh) throws IOException {
+    /**
+     * @param keyName the cluster's key that is to wrap the extent's key; "": the policy alone decides on encryption
+     * @param idHigh high half of the extent's id, which stays the same in all its places and forms
+     */
+    public Extent.Builder write(BodyBuffer body, int maxBytes, String keyName, long idHigh) throws IOException {
+        ExtentEncoder encoder = keyName.isEmpty() ? usualEncoder : encryptingEncoder(keyName);
         if (uploads.isEmpty() || runBytes + maxBytes > RUN_BYTES) {
             endRun();
             // Bounds the memory: at most two uploads are not finished.
@@ -94,10 +108,22 @@ public final class ContentUpload implements AutoCloseable {
             runBytes += length;
         }
         Extent.Builder extent = encoder.describe(run.last());
+        if (!keyName.isEmpty()) {
+            keys.get().wrap(extent.getFormBuilder().clearKeyGeneration(), keyName);
+        }
         if (formRevision > 0) {
             extent.getFormBuilder().setRevision(formRevision);
         }
         return extent;
+    }
+
+    private ExtentEncoder encryptingEncoder(String keyName) {
+        keys.get().require(keyName);
+        if (encryptingEncoder == null) {
+            encryptingEncoder =
+                    new ExtentEncoder(policy.toBuilder().setKeyGeneration(1).build());
+        }
+        return encryptingEncoder;
     }
 
     private ExtentUpload current() {

@@ -52,9 +52,11 @@ public final class ContentWriter {
      *
      * @param contentType may be empty
      * @param position of the body in the file, estimated for a part of an upload; {@link #APPENDED} if unknown
+     * @param keyName the cluster's key that must protect the body; "": none. Such a body never travels in the log, which is plain, and is
+     *     not deduplicated, because other files and the key of the hashes are not protected
      */
-    public record FilePart(String contentType, long position) {
-        /** Appended bytes are not deduplicated: a file would run out of extents. */
+    public record FilePart(String contentType, long position, String keyName) {
+        /** Appended bytes are deduplicated only when they are joined: a file would run out of extents. */
         public static final long APPENDED = -1;
     }
 
@@ -88,7 +90,7 @@ public final class ContentWriter {
             throws IOException {
         BodyBuffer body = new BodyBuffer(stream, length);
         int filled = body.fill(StoreLimits.MAX_INLINE_BYTES);
-        if (body.endsAfter(filled)) {
+        if (body.endsAfter(filled) && (filled == 0 || part.keyName().isEmpty())) {
             try {
                 return commit.apply(Content.newBuilder()
                         .setInline(ByteString.copyFrom(body.bytes(), 0, filled))
@@ -116,7 +118,9 @@ public final class ContentWriter {
         FormPolicy policy = state.getFormRevision() == 0
                 ? FormPolicy.getDefaultInstance()
                 : ExtentEncoder.policyFor(state.getSpec().getForm(), part.contentType(), length);
-        boolean isChunked = policy.getDeduplicate() && part.position() != FilePart.APPENDED;
+        boolean isChunked = policy.getDeduplicate()
+                && part.position() != FilePart.APPENDED
+                && part.keyName().isEmpty();
         int chunkerBytes = isChunked ? (int) Math.min(body.remaining(), Chunker.BUFFER_BYTES) : 0;
         int permits = Math.min(Math.max(1, maxUploads / 4), 1 + chunkerBytes / UPLOAD_BYTES);
         acquire(permits, options.deadline());
@@ -125,6 +129,7 @@ public final class ContentWriter {
                         options,
                         policy,
                         state.getFormRevision(),
+                        channels::clusterKeys,
                         () -> startRun(placement.choose(volume, options), options));
                 Deduplication deduplication =
                         new Deduplication(volume, calls, new ExtentCalls(channels, directory), pins, options)) {
@@ -142,7 +147,7 @@ public final class ContentWriter {
                 }
                 int maxBytes =
                         isChunked ? StoreLimits.MAX_EXTENT_BYTES : extentBytes(length < 0 ? body.consumed() : length);
-                extents.addExtents(upload.write(body, maxBytes));
+                extents.addExtents(upload.write(body, maxBytes, part.keyName()));
             }
             extents.setOpenedAtMs(upload.finish());
             return upload.commit(
@@ -180,6 +185,7 @@ public final class ContentWriter {
                 options,
                 state.getSpec().getForm(),
                 state.getFormRevision(),
+                channels::clusterKeys,
                 () -> startRun(
                         ExtentPlacement.Place.held(
                                 placement.choose(volume, options).group().group(), volume, state),
@@ -196,6 +202,7 @@ public final class ContentWriter {
                 CallOptions.DEFAULT,
                 FormPolicy.getDefaultInstance(),
                 0,
+                channels::clusterKeys,
                 () -> startRun(place, CallOptions.DEFAULT));
     }
 

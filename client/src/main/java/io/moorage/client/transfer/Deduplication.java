@@ -61,7 +61,7 @@ final class Deduplication implements AutoCloseable {
                     .toList());
             for (Chunk chunk : chunks) {
                 Extent.Builder extent =
-                        known.add(chunk.hash()) ? upload.write(body, chunk.length()) : skip(body, chunk.length());
+                        known.add(chunk.hash()) ? upload.write(body, chunk.length(), "") : skip(body, chunk.length());
                 extent.getFormBuilder().setChunkHash(chunk.hash());
                 extents.add(extent.build());
             }

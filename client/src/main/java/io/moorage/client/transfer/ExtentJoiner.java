@@ -7,16 +7,17 @@ import io.moorage.client.RangeInputStream;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.transfer.ContentWriter.FilePart;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.JoinExtents;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -28,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Joins the extents of files that grow by small appends. Each append adds an extent, every later one writes the list of all of them
  * anew, and an entry has at most {@link StoreLimits#MAX_EXTENTS}.
  *
- * <p>A file is looked at each time it has grown by 8 MiB, in the background. What fails, or does not fit into the queue, is made up for
+ * <p>A file is looked at each time it has grown by 8 MiB, or after about 32 appends if each one is an extent, in the background. What fails, or does not fit into the queue, is made up for
  * the next time. Thread-safe.
  */
 public final class ExtentJoiner implements AutoCloseable {
@@ -69,6 +70,7 @@ public final class ExtentJoiner implements AutoCloseable {
      *
      * @param size of the file now
      * @param appended bytes
+     * @param areExtents whether even the shortest appends are extents of their own, as with a key of the cluster
      * @param open opens the file
      * @param commit submits the command to the volume
      */
@@ -76,9 +78,11 @@ public final class ExtentJoiner implements AutoCloseable {
             VolumeRef volume,
             long size,
             long appended,
+            boolean areExtents,
             Supplier<Optional<EntryReader>> open,
             Consumer<JoinExtents.Builder> commit) {
-        if ((size - appended) / CHECK_BYTES != size / CHECK_BYTES) {
+        if ((size - appended) / CHECK_BYTES != size / CHECK_BYTES
+                || areExtents && ThreadLocalRandom.current().nextInt(MIN_RUN / 4) == 0) {
             executor.execute(() -> {
                 try {
                     while (joinNext(volume, open, commit)) {
@@ -104,27 +108,26 @@ public final class ExtentJoiner implements AutoCloseable {
             if (run.isEmpty()) {
                 return false;
             }
-            replace(volume, reader, run.get(), FilePart.APPENDED, commit);
+            replace(volume, reader, run.get(), commit);
             return true;
         }
     }
 
     /**
-     * Writes the bytes of some extents of an open file anew, and replaces the extents.
+     * Writes the bytes of some extents of an open file anew, and replaces the extents. In a deduplicated volume they become chunks.
      *
-     * @param run more than 64 KiB, in at most 1000 extents
-     * @param position see {@link FilePart}
+     * @param run at most 1000 extents; more than 64 KiB, unless the file names a key of the cluster
      */
-    public void replace(
-            VolumeRef volume, EntryReader reader, Run run, long position, Consumer<JoinExtents.Builder> commit)
+    public void replace(VolumeRef volume, EntryReader reader, Run run, Consumer<JoinExtents.Builder> commit)
             throws IOException {
         Entry entry = reader.entry();
         List<Extent> former = entry.getExtentsList().subList(run.first(), run.end());
         long length = length(former);
-        InputStream bytes =
-                new RangeInputStream(reader, length(entry.getExtentsList().subList(0, run.first())), length);
+        long position = length(entry.getExtentsList().subList(0, run.first()));
+        FilePart part =
+                new FilePart(entry.getContentType(), position, EntryEncryption.keyName(entry.getAttributesList()));
         writer.write(
-                volume, new FilePart(entry.getContentType(), position), bytes, length, CallOptions.DEFAULT, content -> {
+                volume, part, new RangeInputStream(reader, position, length), length, CallOptions.DEFAULT, content -> {
                     commit.accept(JoinExtents.newBuilder()
                             .setKey(entry.getKey())
                             .addAllExtents(former)

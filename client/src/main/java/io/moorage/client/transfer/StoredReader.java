@@ -6,6 +6,7 @@ import io.moorage.client.form.ExtentDecoder;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.client.rpc.ReadBudget;
+import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Member;
@@ -62,6 +63,16 @@ public final class StoredReader implements ExtentDecoder.Source {
     public void read(List<Extent> ranges, OutputStream out) throws IOException {
         channels.coldTier().checkReachable(ranges);
         readExtents(new ExtentRanges(ranges), out);
+    }
+
+    /** Whether the cluster has the key that an extent names. */
+    public boolean hasKeyOf(Extent extent) {
+        return channels.clusterKeys().find(extent.getForm().getKeyName()).isPresent();
+    }
+
+    /** Returns an extent with the key that decrypts it. */
+    Extent withPlainKey(Extent extent) {
+        return ExtentForms.hasWrappedKey(extent) ? channels.clusterKeys().unwrap(extent) : extent;
     }
 
     private void readExtents(ExtentRanges rest, OutputStream out) throws IOException {

@@ -107,7 +107,7 @@ public final class TierMover {
         int length = source.getStoredLength();
         try (ContentUpload upload = writer.copies(
                 VolumeRef.of(home, volume), volume, chooseGroup(home, volume).id())) {
-            Extent copy = upload.write(new BodyBuffer(objects.open(source), length), length, source.getIdHigh())
+            Extent copy = upload.write(new BodyBuffer(objects.open(source), length), length, "", source.getIdHigh())
                     .build();
             if (copy.getStoredLength() != length || copy.getCrc32C() != source.getCrc32C()) {
                 throw new IOException(ColdObjects.directory(source) + " does not have the checksum of its extent");

@@ -2,25 +2,33 @@ package io.moorage.operator.keys;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.base.Suppliers;
 import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.api.model.authentication.TokenRequestBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.moorage.client.MoorageException;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.StorageCluster;
 import io.moorage.crds.VolumeSpec.Encryption;
+import io.moorage.operator.common.Names;
 import io.moorage.operator.keys.WrappingKey.Cause;
 import io.moorage.operator.keys.WrappingKey.UnusableKeyException;
 import io.moorage.operator.keys.WrappingKey.Unwrapped;
 import io.moorage.protocol.DataKey;
+import io.moorage.protocol.v1.ErrorCode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Finds the wrapping keys that the Volumes of one namespace name. Reads Secrets anew for each use. Thread-safe. */
@@ -47,6 +55,31 @@ public final class KeySources {
     /** Returns where the wrapping key is, as a key ring stores it. */
     public static String sourceOf(Encryption spec) {
         return Serialization.asJson(new Encryption(spec.keySecretRef(), spec.vault(), null));
+    }
+
+    /**
+     * Returns a source of the cluster's keys for SSE-S3, which backups, restores, replication and rewrites of such objects need. It reads the
+     * Secret when it is asked, at most every 10 seconds, and throws {@link MoorageException} if that fails.
+     */
+    public static Supplier<ClusterKeys> clusterKeys(KubernetesClient kubernetes, StorageCluster cluster) {
+        KeySources secrets = new KeySources(kubernetes, cluster.getMetadata().getNamespace(), List.of());
+        String name = Names.s3EncryptionKeys(cluster);
+        return Suppliers.memoizeWithExpiration(
+                () -> {
+                    try {
+                        return secrets.read(new Reference(name))
+                                .map(data -> ClusterKeys.parse(
+                                        decode(data, "keys")
+                                                .toStringUtf8()
+                                                .lines()
+                                                .toList(),
+                                        "Secret " + name))
+                                .orElse(ClusterKeys.NONE);
+                    } catch (UnusableKeyException | IllegalArgumentException e) {
+                        throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, e.getMessage());
+                    }
+                },
+                Duration.ofSeconds(10));
     }
 
     WrappingKey open(String source) {

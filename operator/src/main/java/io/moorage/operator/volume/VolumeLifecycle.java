@@ -3,7 +3,6 @@ package io.moorage.operator.volume;
 import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.form.FrameCipher;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
@@ -24,6 +23,7 @@ import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.common.StoredLabels;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.operator.volume.VolumeLocator.VolumeLocation;
+import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
@@ -463,7 +463,7 @@ final class VolumeLifecycle {
                 .filter(type -> type.length() <= StoreLimits.MAX_CONTENT_TYPE_BYTES)
                 .forEach(type -> form.addExcludedMediaTypes(type.toLowerCase(Locale.ROOT)));
         if (form.getDeduplicate() && form.getChunkKey().isEmpty()) {
-            form.setChunkKey(ByteString.copyFrom(FrameCipher.randomKey()));
+            form.setChunkKey(ByteString.copyFrom(AesGcm.randomBytes(32)));
         }
         if (!form.build().equals(spec.getForm())) {
             spec.setForm(form);

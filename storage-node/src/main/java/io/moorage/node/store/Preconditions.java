@@ -43,6 +43,14 @@ final class Preconditions {
                 throw failed(key, present, "has the attribute " + condition.getLacksAttribute());
             }
         }
+        if (condition.hasHasAttribute()
+                && (present == null || !present.getAttributesList().contains(condition.getHasAttribute()))) {
+            throw failed(
+                    key,
+                    present,
+                    "was replaced, or has another value of the attribute "
+                            + condition.getHasAttribute().getName());
+        }
         long size = present == null ? 0 : present.getSize();
         if (condition.hasSize() && condition.getSize() != size) {
             throw failed(key, present, "has " + size + " bytes, not " + condition.getSize());

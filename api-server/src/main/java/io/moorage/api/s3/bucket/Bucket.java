@@ -101,6 +101,10 @@ public final class Bucket {
         return SnapshotPath.resolve(exchange.http().authorizer(), name(), this::store, path, options);
     }
 
+    public int storeFormat() {
+        return store().versions().storeFormat();
+    }
+
     public BucketDefault defaultEncryption() {
         return new BucketDefault(s3(spec()).encryption(), volume.isEncrypted());
     }

@@ -3,6 +3,7 @@ package io.moorage.api.s3.encryption;
 import io.moorage.api.s3.body.BulkInputStream;
 import io.moorage.client.EntryReader;
 import io.moorage.client.form.FrameCipher;
+import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.v1.Entry;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -63,7 +64,7 @@ final class EncryptedStream {
 
         Encrypting(InputStream plain, ObjectKey objectKey) {
             this.plain = plain;
-            byte[] salt = ObjectKey.randomBytes(SALT_BYTES);
+            byte[] salt = AesGcm.randomBytes(SALT_BYTES);
             this.cipher = objectKey.streamCipher(salt);
             this.window = salt;
             this.end = salt.length;

@@ -1,9 +1,9 @@
 package io.moorage.api.s3.encryption;
 
-import io.moorage.api.files.EncryptedEntries;
 import io.moorage.api.s3.body.PartSizes;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
 import java.util.Base64;
@@ -14,11 +14,12 @@ import java.util.Optional;
  * How an entry is encrypted, as its attribute "s3.encryption" says: KIND;KEY-ID;WRAPPED-KEY;SIZES.
  *
  * @param keyId name of the cluster's key; empty for a client's key, of which nothing is kept
- * @param wrappedKey the object's key, wrapped by that key
- * @param sizes plain sizes of the entry's streams in bytes; empty: an upload, which has no bytes yet
+ * @param wrappedKey the object's key, wrapped by that key; empty unless the object {@link #isSealed}
+ * @param sizes plain sizes of the entry's streams in bytes; empty: an upload, which has no bytes yet. An object that is not sealed
+ *     has its size at the upload here, only for listings by earlier releases
  */
 public record EncryptionInfo(Kind kind, String keyId, byte[] wrappedKey, List<Long> sizes) {
-    public static final String ATTRIBUTE = EncryptedEntries.ATTRIBUTE;
+    public static final String ATTRIBUTE = EntryEncryption.ATTRIBUTE;
     /** All attributes of an entry together have 16 KiB. */
     private static final int MAX_SIZES_LENGTH = 8192;
 
@@ -38,12 +39,12 @@ public record EncryptionInfo(Kind kind, String keyId, byte[] wrappedKey, List<Lo
 
     /** Empty: the entry is not encrypted. @throws IllegalArgumentException if the attribute is malformed */
     public static Optional<EncryptionInfo> of(Entry entry) {
-        for (MetadataItem item : entry.getAttributesList()) {
-            if (item.getName().equals(ATTRIBUTE)) {
-                return Optional.of(decode(item.getValue()));
-            }
-        }
-        return Optional.empty();
+        return EntryEncryption.find(entry.getAttributesList()).map(item -> decode(item.getValue()));
+    }
+
+    /** Whether the content is an {@link EncryptedStream}. Otherwise the client library encrypts and decrypts the extents. */
+    public boolean isSealed() {
+        return wrappedKey.length > 0;
     }
 
     private static EncryptionInfo decode(String text) {
@@ -61,7 +62,7 @@ public record EncryptionInfo(Kind kind, String keyId, byte[] wrappedKey, List<Lo
 
     /** @throws S3Exception InvalidRequest if the sizes of the parts differ too much to fit the attribute */
     public MetadataItem attribute() {
-        String encodedSizes = PartSizes.encode(sizes);
+        String encodedSizes = PartSizes.encode(isSealed() || sizes.isEmpty() ? sizes : List.of(size()));
         if (encodedSizes.length() > MAX_SIZES_LENGTH) {
             throw new S3Exception(
                     S3ErrorCode.INVALID_REQUEST,
@@ -76,7 +77,7 @@ public record EncryptionInfo(Kind kind, String keyId, byte[] wrappedKey, List<Lo
         return new EncryptionInfo(kind, keyId, wrappedKey, streams);
     }
 
-    /** Plain size of the object in bytes. */
+    /** Plain size of a sealed object in bytes. */
     public long size() {
         return sizes.stream().mapToLong(Long::longValue).sum();
     }

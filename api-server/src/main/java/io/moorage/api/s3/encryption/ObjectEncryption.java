@@ -1,13 +1,14 @@
 package io.moorage.api.s3.encryption;
 
-import io.moorage.api.config.ClusterKeys;
 import io.moorage.api.s3.encryption.EncryptionInfo.Kind;
 import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.client.EntryReader;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.BucketTypes.DefaultEncryption;
 import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
 import java.io.InputStream;
@@ -16,10 +17,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntSupplier;
 
 /**
  * Encrypts new objects and parts, and decrypts stored ones for requests that bring the right key. A request that asks
  * for encryption fails if it cannot be had. Thread-safe.
+ *
+ * <p>For SSE-S3 and SSE-KMS this class only chooses the cluster's key, and the client library encrypts the extents. It seals objects itself
+ * for SSE-C, and in groups whose store format is too old.
  */
 public final class ObjectEncryption {
     private static final String SSE = "x-amz-server-side-encryption";
@@ -38,17 +43,23 @@ public final class ObjectEncryption {
      * Encrypts the bytes of one object or part while they are stored.
      *
      * @param info what the entry keeps of its encryption; sizes are added with {@link #attribute}
+     * @param key null unless the object is sealed
      * @param responseHeaders tell the client how the object was encrypted
      */
     public record Encryptor(EncryptionInfo info, ObjectKey key, Map<String, String> responseHeaders) {
 
         public InputStream encrypt(InputStream plain) {
-            return new EncryptedStream.Encrypting(plain, key);
+            return info.isSealed() ? new EncryptedStream.Encrypting(plain, key) : plain;
+        }
+
+        /** Returns the cluster's key with which the client library must encrypt; "" if the object is sealed. */
+        public String keyName() {
+            return info.isSealed() ? "" : info.keyId();
         }
 
         /** @param plainSize in bytes; negative: unknown, as is the result then */
-        public static long encryptedSize(long plainSize) {
-            return plainSize < 0 ? plainSize : EncryptedStream.encryptedSize(plainSize);
+        public long encryptedSize(long plainSize) {
+            return plainSize < 0 || !info.isSealed() ? plainSize : EncryptedStream.encryptedSize(plainSize);
         }
 
         /** @param sizes plain sizes of the streams that were encrypted, in order */
@@ -121,11 +132,12 @@ public final class ObjectEncryption {
     /**
      * Chooses the encryption of a new object.
      *
+     * @param storeFormat of the bucket's group
      * @return empty: the object needs no encryption of its own
      * @throws S3Exception if the headers are malformed, contradict each other, or ask for an unsupported key or
      *     algorithm
      */
-    public Optional<Encryptor> forObject(Headers headers, BucketDefault bucket) {
+    public Optional<Encryptor> forObject(Headers headers, BucketDefault bucket, IntSupplier storeFormat) {
         Optional<CustomerKey> customer = CustomerKey.ofObject(headers);
         Optional<String> algorithm = algorithm(headers);
         if (customer.isPresent()) {
@@ -148,6 +160,10 @@ public final class ObjectEncryption {
         }
         Kind kind = algorithm.or(() -> usual).orElseThrow().equals(KMS) ? Kind.KMS : Kind.CLUSTER;
         String name = keyName(keyId);
+        if (storeFormat.getAsInt() >= EntryEncryption.FORMAT) {
+            EncryptionInfo info = new EncryptionInfo(kind, name, new byte[0], List.of());
+            return Optional.of(new Encryptor(info, null, responseHeaders(info, Optional.empty())));
+        }
         return Optional.of(encryptor(kind, name, clusterKeys.find(name).orElseThrow(), Optional.empty()));
     }
 
@@ -206,6 +222,9 @@ public final class ObjectEncryption {
                         "The multipart upload initiate requested encryption. Subsequent part requests must include the"
                                 + " appropriate encryption parameters.");
             }
+            if (!info.isSealed()) {
+                return new Encryptor(info, null, responseHeaders(info, customer));
+            }
             ObjectKey key = unwrap(info, customer)
                     .orElseThrow(() -> new S3Exception(
                             S3ErrorCode.INVALID_REQUEST,
@@ -237,11 +256,13 @@ public final class ObjectEncryption {
     /** Returns a reader of the plain bytes. @throws S3Exception as {@link #check} */
     public EntryReader decrypt(EntryReader reader, Optional<CustomerKey> customer) {
         return unlock(reader.entry(), customer)
+                .filter(unlocked -> unlocked.info().isSealed())
                 .<EntryReader>map(unlocked -> new EncryptedStream.DecryptingReader(
                         reader, unlocked.key(), unlocked.info().sizes()))
                 .orElse(reader);
     }
 
+    /** @param key null unless the object is sealed */
     private record Unlocked(EncryptionInfo info, ObjectKey key) {}
 
     private Optional<Unlocked> unlock(Entry entry, Optional<CustomerKey> customer) {
@@ -259,6 +280,11 @@ public final class ObjectEncryption {
                             + " provided to retrieve the object.");
         }
         return encryption.map(info -> {
+            if (!info.isSealed()) {
+                // Fails while the status can still say why.
+                clusterKey(info);
+                return new Unlocked(info, null);
+            }
             ObjectKey key = unwrap(info, customer)
                     .orElseThrow(() -> new S3Exception(
                             S3ErrorCode.ACCESS_DENIED,
@@ -274,19 +300,22 @@ public final class ObjectEncryption {
     }
 
     private Optional<ObjectKey> unwrap(EncryptionInfo info, Optional<CustomerKey> customer) {
-        byte[] wrappingKey = info.kind() == Kind.CUSTOMER
-                ? customer.orElseThrow().bytes()
-                : clusterKeys
-                        .find(info.keyId())
-                        .orElseThrow(() -> new S3Exception(
-                                S3ErrorCode.SERVICE_UNAVAILABLE,
-                                "The object is encrypted with the cluster's key '" + info.keyId()
-                                        + "', which this server lacks: add it to s3.encryption-keys-file."));
-        return ObjectKey.unwrap(info.wrappedKey(), wrappingKey);
+        return ObjectKey.unwrap(
+                info.wrappedKey(),
+                info.kind() == Kind.CUSTOMER ? customer.orElseThrow().bytes() : clusterKey(info));
+    }
+
+    private byte[] clusterKey(EncryptionInfo info) {
+        return clusterKeys
+                .find(info.keyId())
+                .orElseThrow(() -> new S3Exception(
+                        S3ErrorCode.SERVICE_UNAVAILABLE,
+                        "The object is encrypted with the cluster's key '" + info.keyId()
+                                + "', which this server lacks: add it to s3.encryption-keys-file."));
     }
 
     /**
-     * Whether a copy can share the stored bytes of its source: neither is encrypted, or both with the same key.
+     * Whether a copy can share the stored bytes of its source: neither is encrypted, or both in the same way with the same key.
      *
      * @param source how the source is encrypted, from {@link #check}
      * @param headers of the copy request
@@ -296,7 +325,8 @@ public final class ObjectEncryption {
         if (source.isEmpty() || copy.isEmpty()) {
             return source.isEmpty() && copy.isEmpty();
         }
-        if (source.get().kind() != copy.get().info().kind()) {
+        if (source.get().kind() != copy.get().info().kind()
+                || source.get().isSealed() != copy.get().info().isSealed()) {
             return false;
         }
         return source.get().kind() != Kind.CUSTOMER

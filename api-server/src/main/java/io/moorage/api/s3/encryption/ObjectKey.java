@@ -1,30 +1,26 @@
 package io.moorage.api.s3.encryption;
 
 import io.moorage.client.form.FrameCipher;
+import io.moorage.protocol.AesGcm;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.Mac;
-import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The random key of one object, stored wrapped by a key of the client or the cluster. Derives a key for each stream of
+ * The random key of one sealed object, stored wrapped by a key of the client or the cluster. Derives a key for each stream of
  * the object. Immutable.
  */
 public final class ObjectKey {
     static final int SALT_BYTES = 32;
-    private static final int TAG_BITS = 128;
-    private static final int NONCE_BYTES = 12;
-    private static final int KEY_BYTES = 32;
+
     private static final int ETAG_BYTES = 16;
     private static final String HMAC = "HmacSHA256";
-    private static final SecureRandom RANDOM = new SecureRandom();
 
     private final byte[] bytes;
 
@@ -33,18 +29,12 @@ public final class ObjectKey {
     }
 
     static ObjectKey random() {
-        return new ObjectKey(randomBytes(KEY_BYTES));
-    }
-
-    static byte[] randomBytes(int count) {
-        byte[] bytes = new byte[count];
-        RANDOM.nextBytes(bytes);
-        return bytes;
+        return new ObjectKey(AesGcm.randomBytes(AesGcm.KEY_BYTES));
     }
 
     /** Encrypts this key: a random salt, then AES-256-GCM with a key derived from the wrapping key and the salt. */
     byte[] wrap(byte[] wrappingKey) {
-        byte[] salt = randomBytes(SALT_BYTES);
+        byte[] salt = AesGcm.randomBytes(SALT_BYTES);
         try {
             Cipher cipher = wrappingCipher(Cipher.ENCRYPT_MODE, wrappingKey, salt);
             byte[] encrypted = cipher.doFinal(bytes);
@@ -72,12 +62,10 @@ public final class ObjectKey {
     }
 
     private static Cipher wrappingCipher(int mode, byte[] wrappingKey, byte[] salt) throws GeneralSecurityException {
-        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-        cipher.init(
+        return AesGcm.cipher(
                 mode,
                 new SecretKeySpec(derive(wrappingKey, "moorage wrap", salt), "AES"),
-                new GCMParameterSpec(TAG_BITS, new byte[NONCE_BYTES]));
-        return cipher;
+                new byte[AesGcm.NONCE_BYTES]);
     }
 
     FrameCipher streamCipher(byte[] salt) {

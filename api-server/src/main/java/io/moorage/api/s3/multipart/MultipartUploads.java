@@ -41,7 +41,8 @@ public final class MultipartUploads {
                             + " PutObject or another key.");
         }
         NewObject object = NewObject.of(exchange.headers());
-        Optional<Encryptor> encryptor = encryption.forObject(exchange.headers(), bucket.defaultEncryption());
+        Optional<Encryptor> encryptor =
+                encryption.forObject(exchange.headers(), bucket.defaultEncryption(), bucket::storeFormat);
         Optional<ChecksumChoice> checksum = checksum(exchange);
         ObjectLock lock = ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket);
         List<MetadataItem> attributes = new ArrayList<>(object.attributes(new ContentFacts(0, Optional.empty())));

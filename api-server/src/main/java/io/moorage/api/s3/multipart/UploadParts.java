@@ -71,7 +71,8 @@ public final class UploadParts {
                 },
                 () -> content.attributes(attributes(content.facts())),
                 ObjectLock.getDefaultInstance(),
-                (number - 1) * Math.max(0, content.storedLength()));
+                (number - 1) * Math.max(0, content.storedLength()),
+                UploadedContent.keyName(content.encryptor()));
         bucket.store().hidden().put(options, content.stored(), content.storedLength(), bucket.options());
         content.encryptor().ifPresent(used -> used.responseHeaders().forEach(exchange::setHeader));
         exchange.setHeader("ETag", '"' + content.etag() + '"');
@@ -232,7 +233,8 @@ public final class UploadParts {
                             return UploadedContent.attributes(encryptor, List.of(range.getLength()), attributes(facts));
                         },
                         ObjectLock.getDefaultInstance(),
-                        position);
+                        position,
+                        UploadedContent.keyName(encryptor));
                 return upload.bucket()
                         .store()
                         .hidden()

@@ -89,20 +89,21 @@ public final class FormUploads {
         NewObject object = NewObject.of(headers);
         UploadedContent content = new UploadedContent(
                 UploadBody.open(form, headers, Payload.UNSIGNED, Optional.empty()),
-                encryption.forObject(headers, bucket.defaultEncryption()));
+                encryption.forObject(headers, bucket.defaultEncryption(), bucket::storeFormat));
         PutOptions options = new PutOptions(
-                exchange.key(),
-                object.contentType(),
-                object.metadata(),
-                Precondition.getDefaultInstance(),
-                () -> {
-                    // The size is known only now; throwing here discards the upload.
-                    policy.ifPresent(
-                            signed -> signed.checkLength(content.bodyDigests().size()));
-                    return content.digests();
-                },
-                () -> content.attributes(object.attributes(content.facts())),
-                ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket));
+                        exchange.key(),
+                        object.contentType(),
+                        object.metadata(),
+                        Precondition.getDefaultInstance(),
+                        () -> {
+                            // The size is known only now; throwing here discards the upload.
+                            policy.ifPresent(signed ->
+                                    signed.checkLength(content.bodyDigests().size()));
+                            return content.digests();
+                        },
+                        () -> content.attributes(object.attributes(content.facts())),
+                        ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket))
+                .withKeyName(UploadedContent.keyName(content.encryptor()));
         Entry entry = bucket.store()
                 .put(options, content.stored(), -1, bucket.options())
                 .getEntry();

@@ -55,7 +55,8 @@ public final class ObjectCopies {
         StoredObject original = source.find(exchange);
         Optional<EncryptionInfo> encrypted =
                 encryption.check(original.entry(), CustomerKey.ofCopySource(exchange.headers()));
-        Optional<Encryptor> encryptor = encryption.forObject(exchange.headers(), bucket.defaultEncryption());
+        Optional<Encryptor> encryptor =
+                encryption.forObject(exchange.headers(), bucket.defaultEncryption(), bucket::storeFormat);
         boolean replaceMetadata = isReplace(exchange, "x-amz-metadata-directive");
         boolean replaceTags = isReplace(exchange, "x-amz-tagging-directive");
         NewObject requested = NewObject.of(exchange.headers());
@@ -237,14 +238,15 @@ public final class ObjectCopies {
                         UploadedContent.digests(encryptor, original.entry().getDigestsList());
                 ContentFacts storedFacts = UploadedContent.facts(encryptor, facts, original.etag());
                 PutOptions options = new PutOptions(
-                        exchange.key(),
-                        object.contentType(),
-                        object.metadata(),
-                        target,
-                        () -> digests,
-                        () -> UploadedContent.attributes(
-                                encryptor, List.of(original.size()), object.attributes(storedFacts)),
-                        ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket));
+                                exchange.key(),
+                                object.contentType(),
+                                object.metadata(),
+                                target,
+                                () -> digests,
+                                () -> UploadedContent.attributes(
+                                        encryptor, List.of(original.size()), object.attributes(storedFacts)),
+                                ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket))
+                        .withKeyName(UploadedContent.keyName(encryptor));
                 return bucket.store()
                         .put(
                                 options,

@@ -12,10 +12,13 @@ import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Precondition;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 
 /** PutObject, including appends with x-amz-write-offset-bytes. Bodies are streamed with bounded memory. Thread-safe. */
@@ -33,16 +36,20 @@ public final class ObjectWrites {
 
     public void put(S3Exchange exchange, Bucket bucket) throws IOException {
         NewObject object = NewObject.of(exchange.headers());
-        Optional<Encryptor> encryptor = encryption.forObject(exchange.headers(), bucket.defaultEncryption());
+        Optional<Encryptor> encryptor =
+                encryption.forObject(exchange.headers(), bucket.defaultEncryption(), bucket::storeFormat);
         UploadBody body = exchange.body(Optional.empty());
         checkLength(body);
         WriteConditions conditions = WriteConditions.of(exchange.headers());
         Optional<String> offset = exchange.header(OFFSET);
         if (offset.isPresent()) {
-            if (encryptor.isPresent()) {
-                throw cannotAppend();
-            }
-            append(exchange, bucket, object, body, conditions, offset.get());
+            append(
+                    exchange,
+                    bucket,
+                    object,
+                    body,
+                    withEncryption(exchange, bucket, conditions, encryptor),
+                    offset.get());
             return;
         }
         boolean directory = exchange.key().endsWith("/");
@@ -69,13 +76,14 @@ public final class ObjectWrites {
             S3Exchange exchange, Bucket bucket, NewObject object, UploadedContent content, Precondition precondition)
             throws IOException {
         PutOptions options = new PutOptions(
-                exchange.key(),
-                object.contentType(),
-                object.metadata(),
-                precondition,
-                content::digests,
-                () -> content.attributes(object.attributes(content.facts())),
-                ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket));
+                        exchange.key(),
+                        object.contentType(),
+                        object.metadata(),
+                        precondition,
+                        content::digests,
+                        () -> content.attributes(object.attributes(content.facts())),
+                        ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket))
+                .withKeyName(UploadedContent.keyName(content.encryptor()));
         return bucket.store()
                 .put(options, content.stored(), content.storedLength(), bucket.options())
                 .getEntry();
@@ -104,22 +112,44 @@ public final class ObjectWrites {
                 .getEntry();
     }
 
+    /**
+     * Returns the precondition of an append. Appended bytes get the encryption of the object; so if the request or the bucket asks for
+     * encryption, the object must have it already.
+     */
+    private static Precondition withEncryption(
+            S3Exchange exchange, Bucket bucket, WriteConditions conditions, Optional<Encryptor> encryptor) {
+        Precondition precondition = conditions.precondition(bucket, exchange.key());
+        if (encryptor.isEmpty()) {
+            return precondition;
+        }
+        EncryptionInfo wanted = encryptor.get().info();
+        List<MetadataItem> attributes = bucket.store()
+                .stat(exchange.key(), bucket.options())
+                .map(Entry::getAttributesList)
+                .orElse(List.of());
+        String keyName = EntryEncryption.keyName(attributes);
+        // SSE-S3 asks for no particular key.
+        if (keyName.isEmpty() || wanted.kind() != EncryptionInfo.Kind.CLUSTER && !keyName.equals(wanted.keyId())) {
+            throw cannotAppend();
+        }
+        MetadataItem attribute = EntryEncryption.find(attributes).orElseThrow();
+        return precondition.toBuilder().setHasAttribute(attribute).build();
+    }
+
     /** Appends like a directory bucket of AWS: the offset must be the current size. The object loses its MD5. */
     private static void append(
             S3Exchange exchange,
             Bucket bucket,
             NewObject object,
             UploadBody body,
-            WriteConditions conditions,
+            Precondition condition,
             String offset)
             throws IOException {
         if (!offset.matches("\\d{1,18}")) {
             throw S3Exception.invalidArgument(OFFSET + " must be a number of bytes", OFFSET, offset);
         }
-        Precondition precondition = conditions.precondition(bucket, exchange.key()).toBuilder()
-                .setSize(Long.parseLong(offset))
-                .setLacksAttribute(EncryptionInfo.ATTRIBUTE)
-                .build();
+        Precondition precondition =
+                condition.toBuilder().setSize(Long.parseLong(offset)).build();
         Entry entry;
         try {
             entry = bucket.store()
@@ -132,6 +162,7 @@ public final class ObjectWrites {
             boolean encrypted = bucket.store()
                     .stat(exchange.key(), bucket.options())
                     .flatMap(EncryptionInfo::of)
+                    .filter(EncryptionInfo::isSealed)
                     .isPresent();
             throw encrypted
                     ? cannotAppend()
@@ -145,7 +176,9 @@ public final class ObjectWrites {
     }
 
     private static S3Exception cannotAppend() {
-        return S3Exception.notImplemented("Appending to an encrypted object is not implemented; upload it anew.");
+        return S3Exception.notImplemented(
+                "Appending with SSE-C, to an object that an earlier release encrypted, or with another"
+                        + " encryption than the object has, is not implemented; upload the object anew.");
     }
 
     /** @throws S3Exception MissingContentLength, EntityTooLarge */

@@ -89,9 +89,12 @@ public record StoredObject(Entry entry) {
         return '"' + etag() + '"';
     }
 
-    /** Plain size in bytes; encrypted objects take more room. */
+    /** Plain size in bytes; sealed objects take more room. */
     public long size() {
-        return EncryptionInfo.of(entry).map(EncryptionInfo::size).orElse(entry.getSize());
+        return EncryptionInfo.of(entry)
+                .filter(EncryptionInfo::isSealed)
+                .map(EncryptionInfo::size)
+                .orElse(entry.getSize());
     }
 
     public Instant lastModified() {

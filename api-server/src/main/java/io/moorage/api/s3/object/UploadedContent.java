@@ -66,7 +66,12 @@ public record UploadedContent(UploadBody body, Optional<Encryptor> encryptor) {
 
     /** @param plainLength in bytes; -1: unknown */
     public static long storedLength(Optional<Encryptor> encryptor, long plainLength) {
-        return encryptor.isEmpty() ? plainLength : Encryptor.encryptedSize(plainLength);
+        return encryptor.map(present -> present.encryptedSize(plainLength)).orElse(plainLength);
+    }
+
+    /** Returns {@link io.moorage.client.PutOptions#keyName}. */
+    public static String keyName(Optional<Encryptor> encryptor) {
+        return encryptor.map(Encryptor::keyName).orElse("");
     }
 
     /** Drops digests of the plain bytes if the encryption must hide them. */

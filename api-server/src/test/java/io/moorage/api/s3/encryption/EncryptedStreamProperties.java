@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.moorage.api.s3.body.PartSizes;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
+import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.v1.Entry;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -108,7 +109,7 @@ class EncryptedStreamProperties {
 
     @Example
     void onlyTheRightKeyUnwraps() {
-        byte[] by = ObjectKey.randomBytes(32);
+        byte[] by = AesGcm.randomBytes(32);
         byte[] wrapped = key.wrap(by);
         assertThat(ObjectKey.unwrap(wrapped, by).orElseThrow().hideEtag("x")).isEqualTo(key.hideEtag("x"));
         by[0]++;

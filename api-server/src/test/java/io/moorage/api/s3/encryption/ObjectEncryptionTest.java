@@ -4,33 +4,37 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.moorage.api.config.ClusterKeys;
 import io.moorage.api.s3.encryption.ObjectEncryption.BucketDefault;
 import io.moorage.api.s3.encryption.ObjectEncryption.Encryptor;
 import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.BucketTypes.DefaultEncryption;
 import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
+import io.moorage.protocol.AesGcm;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.v1.Entry;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ObjectEncryptionTest {
     private static final String OWN = CustomerKey.OBJECT_PREFIX;
+    private static final IntSupplier SEALING_FORMAT = () -> EntryEncryption.FORMAT - 1;
     private static final byte[] KEY = new byte[32];
     private static final BucketDefault NONE = new BucketDefault(null, false);
     private static final BucketDefault AES256 =
             new BucketDefault(new DefaultEncryption(EncryptionAlgorithm.AES256, null, false), false);
     private final ObjectEncryption without = new ObjectEncryption(ClusterKeys.NONE);
     private final ObjectEncryption with =
-            new ObjectEncryption(keys("b " + base64(ObjectKey.randomBytes(32)), "a " + base64(KEY)));
+            new ObjectEncryption(keys("b " + base64(AesGcm.randomBytes(32)), "a " + base64(KEY)));
 
     @ParameterizedTest
     @CsvSource({
@@ -48,9 +52,13 @@ class ObjectEncryptionTest {
     void encryptedVolumeNeedsNoOtherKeyUnlessARequestNamesOne() {
         BucketDefault volume = new BucketDefault(null, true);
         String header = "x-amz-server-side-encryption";
-        assertThat(without.forObject(Headers.of(header, "AES256"), volume)).isEmpty();
+        assertThat(without.forObject(Headers.of(header, "AES256"), volume, SEALING_FORMAT))
+                .isEmpty();
         assertThat(volume.responseHeaders(Headers.of())).containsEntry(header, "AES256");
-        assertThat(with.forObject(Headers.of(header, "aws:kms", header + "-aws-kms-key-id", "alias/a"), volume)
+        assertThat(with.forObject(
+                                Headers.of(header, "aws:kms", header + "-aws-kms-key-id", "alias/a"),
+                                volume,
+                                SEALING_FORMAT)
                         .orElseThrow()
                         .info()
                         .keyId())
@@ -61,11 +69,11 @@ class ObjectEncryptionTest {
     void encryptionFailsWithoutAKey() {
         assertThat(refusal(without, Headers.of("x-amz-server-side-encryption", "AES256")))
                 .isEqualTo(S3ErrorCode.NOT_IMPLEMENTED);
-        assertThatThrownBy(() -> without.forObject(Headers.of(), AES256))
+        assertThatThrownBy(() -> without.forObject(Headers.of(), AES256, SEALING_FORMAT))
                 .hasMessageContaining("s3.encryption-keys-file");
         assertThat(refusal(with, Headers.of("x-amz-server-side-encryption-aws-kms-key-id", "k")))
                 .isEqualTo(S3ErrorCode.INVALID_ARGUMENT);
-        assertThat(without.forObject(Headers.of(), NONE)).isEmpty();
+        assertThat(without.forObject(Headers.of(), NONE, SEALING_FORMAT)).isEmpty();
     }
 
     @Test
@@ -96,7 +104,9 @@ class ObjectEncryptionTest {
                                 "x-amz-server-side-encryption",
                                 "AES256")))
                 .isEqualTo(S3ErrorCode.INVALID_ARGUMENT);
-        assertThat(with.forObject(customer(key, md5), AES256).orElseThrow().responseHeaders())
+        assertThat(with.forObject(customer(key, md5), AES256, SEALING_FORMAT)
+                        .orElseThrow()
+                        .responseHeaders())
                 .containsEntry(OWN + "key-MD5", md5)
                 .doesNotContainValue(key);
     }
@@ -104,8 +114,8 @@ class ObjectEncryptionTest {
     @Test
     void errorsNeverContainTheKey() throws Exception {
         String secret = base64(new byte[] {1, 2, 3, 4, 5, 6, 7, 8, 9});
-        S3Exception refused =
-                catchThrowableOfType(S3Exception.class, () -> with.forObject(customer(secret, md5(KEY)), NONE));
+        S3Exception refused = catchThrowableOfType(
+                S3Exception.class, () -> with.forObject(customer(secret, md5(KEY)), NONE, SEALING_FORMAT));
         assertThat(refused.getMessage() + refused.elements()).doesNotContain(secret);
         assertThat(CustomerKey.ofObject(customer(base64(KEY), md5(KEY))).toString())
                 .doesNotContain(base64(KEY));
@@ -119,8 +129,8 @@ class ObjectEncryptionTest {
     void readsNeedTheRightKey() throws Exception {
         Headers headers = customer(base64(KEY), md5(KEY));
         Optional<CustomerKey> right = CustomerKey.ofObject(headers);
-        byte[] other = ObjectKey.randomBytes(32);
-        Entry entry = entry(with.forObject(headers, NONE).orElseThrow());
+        byte[] other = AesGcm.randomBytes(32);
+        Entry entry = entry(with.forObject(headers, NONE, SEALING_FORMAT).orElseThrow());
         assertThat(with.check(entry, right)).isPresent();
         assertThat(refusalOfRead(entry, Optional.empty())).isEqualTo(S3ErrorCode.INVALID_REQUEST);
         assertThat(refusalOfRead(entry, CustomerKey.ofObject(customer(base64(other), md5(other)))))
@@ -133,20 +143,24 @@ class ObjectEncryptionTest {
     @Test
     void objectsOfOldClusterKeysCanBeRead() {
         ObjectEncryption before = new ObjectEncryption(keys("a " + base64(KEY)));
-        Entry entry = entry(before.forObject(Headers.of(), AES256).orElseThrow());
+        Entry entry =
+                entry(before.forObject(Headers.of(), AES256, SEALING_FORMAT).orElseThrow());
         assertThat(with.check(entry, Optional.empty()).orElseThrow().keyId()).isEqualTo("a");
-        assertThat(with.forObject(Headers.of(), AES256).orElseThrow().info().keyId())
+        assertThat(with.forObject(Headers.of(), AES256, SEALING_FORMAT)
+                        .orElseThrow()
+                        .info()
+                        .keyId())
                 .isEqualTo("b");
         assertThatThrownBy(() -> without.check(entry, Optional.empty())).hasMessageContaining("'a'");
         // A copy is encrypted with the new key.
-        Optional<Encryptor> wanted = with.forObject(Headers.of(), AES256);
+        Optional<Encryptor> wanted = with.forObject(Headers.of(), AES256, SEALING_FORMAT);
         assertThat(with.canShareBytes(with.check(entry, Optional.empty()), Headers.of(), wanted))
                 .isFalse();
     }
 
     @Test
     void clusterKeysFile() {
-        assertThat(keys("# comment", "", "new " + base64(KEY), "old " + base64(ObjectKey.randomBytes(32)))
+        assertThat(keys("# comment", "", "new " + base64(KEY), "old " + base64(AesGcm.randomBytes(32)))
                         .current())
                 .contains("new");
         for (String bad : List.of("a", "a b c", "a " + base64(new byte[16]), "a? " + base64(KEY), "")) {
@@ -157,7 +171,7 @@ class ObjectEncryptionTest {
 
     private static Entry entry(Encryptor encryptor) {
         return Entry.newBuilder()
-                .setSize(Encryptor.encryptedSize(100))
+                .setSize(encryptor.encryptedSize(100))
                 .addAttributes(encryptor.attribute(List.of(100L)))
                 .build();
     }
@@ -167,7 +181,7 @@ class ObjectEncryptionTest {
     }
 
     private static S3ErrorCode refusal(ObjectEncryption encryption, Headers headers) {
-        return catchThrowableOfType(S3Exception.class, () -> encryption.forObject(headers, NONE))
+        return catchThrowableOfType(S3Exception.class, () -> encryption.forObject(headers, NONE, SEALING_FORMAT))
                 .code();
     }
 

@@ -11,11 +11,13 @@ import io.moorage.client.placement.ExtentAudit;
 import io.moorage.client.placement.ExtentReleases;
 import io.moorage.client.placement.Relocation;
 import io.moorage.client.placement.SpaceBalance;
+import io.moorage.client.placement.VolumeCheck;
 import io.moorage.protocol.GroupId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -23,7 +25,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Does for extents what the operator does, in a thread of its own and without its pauses: delivers releases, compares
- * groups, and moves extents from one random group to another. Does nothing in a cluster with one group. Thread-safe.
+ * groups, and moves extents from one random group to another. With nemesis.cold it also moves them between tiers. Does nothing in a
+ * cluster with one group. Thread-safe.
  */
 public final class ExtentWorker implements AutoCloseable {
     private static final long MAX_MOVE_BYTES = 12L << 20;
@@ -36,6 +39,7 @@ public final class ExtentWorker implements AutoCloseable {
     private final NodeCluster cluster;
     private final MoorageClient client;
     private final ExtentReleases releases;
+    private final Optional<TierWorker> tiers;
     private final List<String> differences = new CopyOnWriteArrayList<>();
     private final Thread thread = new Thread(this::work, "extent-worker");
     private volatile boolean stopped;
@@ -45,6 +49,8 @@ public final class ExtentWorker implements AutoCloseable {
         this.cluster = cluster;
         this.client = client;
         this.releases = new ExtentReleases(client.extents(), client.calls());
+        this.tiers =
+                Boolean.getBoolean("nemesis.cold") ? Optional.of(new TierWorker(cluster, client)) : Optional.empty();
         thread.setDaemon(true);
         if (cluster.groups().size() > 1) {
             thread.start();
@@ -59,8 +65,14 @@ public final class ExtentWorker implements AutoCloseable {
     /** Waits until extents have moved, which they do only while the cluster is healthy. */
     public void awaitFirstMove() {
         if (cluster.groups().size() > 1) {
-            await().atMost(LIMIT).until(() -> movedBytes > 0);
+            await().atMost(LIMIT)
+                    .until(() -> movedBytes > 0
+                            && tiers.map(TierWorker::hasMovedBothWays).orElse(true));
         }
+    }
+
+    public Optional<TierWorker> tiers() {
+        return tiers;
     }
 
     /** Bytes moved from one group to another. */
@@ -78,13 +90,16 @@ public final class ExtentWorker implements AutoCloseable {
                     auditWhileClientsWrite(snapshot);
                 }
                 move(snapshot, random);
+                if (tiers.isPresent()) {
+                    tiers.get().step(random);
+                }
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
             } catch (MoorageException e) {
                 // A fault. The next round does what is left.
                 Thread.interrupted();
             } catch (InterruptedException e) {
                 // By interrupt(). The next round does what is left.
-            } catch (RuntimeException e) {
+            } catch (IOException | RuntimeException e) {
                 differences.add("work on extents failed: " + e);
                 cluster.log("work on extents failed: " + e);
             }
@@ -158,9 +173,9 @@ public final class ExtentWorker implements AutoCloseable {
         cluster.log("a day later: " + leftOver);
         report("a day later", new ExtentAudit.Findings(leftOver.extents(), leftOver.lost(), 0));
         report("after everything was freed", patiently(() -> audit(deliverAll(), Duration.ZERO, false)));
-        patiently(() -> client.store(cluster.volume()).check(false).references())
-                .getFaultsList()
-                .forEach(fault -> differences.add("home group: " + fault));
+        VolumeCheck check = patiently(() -> client.store(cluster.volume()).check(false));
+        check.references().getFaultsList().forEach(fault -> differences.add("home group: " + fault));
+        differences.addAll(check.coldFaults());
         return List.copyOf(differences);
     }
 
@@ -174,8 +189,11 @@ public final class ExtentWorker implements AutoCloseable {
         patiently(this::deliverAll);
     }
 
-    private ClusterSnapshot deliverAll() {
+    private ClusterSnapshot deliverAll() throws IOException {
         while (true) {
+            if (tiers.isPresent()) {
+                tiers.get().deleteReleased();
+            }
             ClusterSnapshot snapshot = cluster.snapshot();
             if (releases.deliver(snapshot) == 0
                     && snapshot.ledGroups().size() == cluster.groups().size()

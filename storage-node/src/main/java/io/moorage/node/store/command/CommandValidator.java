@@ -3,6 +3,7 @@ package io.moorage.node.store.command;
 import com.google.protobuf.ByteString;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Crc32c;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
@@ -47,6 +48,7 @@ public final class CommandValidator {
             case PUT -> {
                 KeyRules.file(command.getPut().getKey(), hidden);
                 checkContent(command.getPut().getContent());
+                checkKeyName(command.getPut().getContent(), keyNameOf(command));
                 checkDescription(
                         command.getPut().getContentType(),
                         command.getPut().getMetadataList(),
@@ -57,6 +59,7 @@ public final class CommandValidator {
             case APPEND -> {
                 KeyRules.file(command.getAppend().getKey(), hidden);
                 checkContent(command.getAppend().getContent());
+                checkKeyName(command.getAppend().getContent(), keyNameOf(command));
                 checkContentType(command.getAppend().getContentType());
             }
             case DELETE -> {
@@ -148,6 +151,10 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
+        if (!keyNameOf(command).isEmpty()
+                || command.getAppend().getPrecondition().hasHasAttribute()) {
+            return EntryEncryption.FORMAT;
+        }
         if (command.hasNoteReads()
                 || command.hasMoveExtents()
                         && command.getMoveExtents().getExtentsList().stream()
@@ -292,6 +299,26 @@ public final class CommandValidator {
                 extents.forEach(CommandValidator::checkExtent);
             }
             case KIND_NOT_SET -> throw Refusal.invalid("content is missing");
+        }
+    }
+
+    /** Returns the cluster's key that the entry of a put or an append names; "" if there is none. */
+    private static String keyNameOf(Command command) {
+        return EntryEncryption.keyName(
+                command.hasAppend()
+                        ? List.of(command.getAppend().getPrecondition().getHasAttribute())
+                        : command.getPut().getAttributesList());
+    }
+
+    /** Keeps writers that only copy attributes, as restores of earlier releases do, from storing such content in plain text. */
+    private static void checkKeyName(Content content, String keyName) {
+        if (!keyName.isEmpty()
+                && (!content.getInline().isEmpty()
+                        || content.getStored().getExtentsList().stream()
+                                .anyMatch(
+                                        extent -> !extent.getForm().getKeyName().equals(keyName)))) {
+            throw Refusal.invalid("the entry names the cluster's key '" + keyName
+                    + "', but its content is not encrypted with it; upgrade the API servers and the operator");
         }
     }
 

@@ -1,30 +1,41 @@
-package io.moorage.api.config;
+package io.moorage.client.form;
 
+import com.google.protobuf.ByteString;
+import io.moorage.client.MoorageException;
+import io.moorage.protocol.DataKey;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ExtentForm;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /**
- * Secret keys that all API servers of a cluster share, from a file: those for SSE-S3, which wrap the keys of objects, and those for
+ * Secret keys that all API servers of a cluster share, from a file: those for SSE-S3, which wrap the keys of extents and of sealed objects, and those for
  * session tokens. The first key encrypts, all keys decrypt. To rotate, put a new key in front of the old ones. Immutable.
  */
 public final class ClusterKeys {
     public static final ClusterKeys NONE = new ClusterKeys(new LinkedHashMap<>());
 
-    private static final int KEY_BYTES = 32;
+    private static final byte[] CONTEXT = "extent key".getBytes(StandardCharsets.US_ASCII);
     private static final long MAX_FILE_BYTES = 64 * 1024;
 
     private final Map<String, byte[]> byId;
     private final Optional<String> current;
+    private final Map<String, DataKey> wrappingKeys = new HashMap<>();
 
     private ClusterKeys(Map<String, byte[]> byId) {
         this.byId = byId;
+        byId.forEach((name, key) -> wrappingKeys.put(name, new DataKey(ByteString.copyFrom(key))));
         this.current = byId.keySet().stream().findFirst();
     }
 
@@ -63,7 +74,7 @@ public final class ClusterKeys {
             String[] fields = line.trim().split("\\s+");
             boolean good = fields.length == 2 && fields[0].matches("[A-Za-z0-9._-]{1,64}");
             byte[] key = good ? decode(fields[1]) : new byte[0];
-            if (key.length != KEY_BYTES) {
+            if (key.length != DataKey.BYTES) {
                 throw new IllegalArgumentException(file + ", line " + number
                         + ": expected a name of letters, digits, '.', '_' and '-', a blank, and 32 bytes in base64"
                         + " (openssl rand -base64 32)");
@@ -94,5 +105,41 @@ public final class ClusterKeys {
 
     public Optional<byte[]> find(String id) {
         return Optional.ofNullable(byId.get(id)).map(key -> Arrays.copyOf(key, key.length));
+    }
+
+    /** @throws MoorageException KEY_UNAVAILABLE unless there is a key of this name */
+    public void require(String name) {
+        if (!byId.containsKey(name)) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_KEY_UNAVAILABLE,
+                    "the data needs the cluster's key '" + name + "' for SSE-S3, which is missing; add it to the Secret"
+                            + " CLUSTER-s3-encryption, and restart the API servers");
+        }
+    }
+
+    /** Wraps the key in the form of a new extent. @throws MoorageException as {@link #require} */
+    public void wrap(ExtentForm.Builder form, String name) {
+        require(name);
+        form.setKeyName(name)
+                .setKey(ByteString.copyFrom(
+                        wrappingKeys.get(name).seal(form.getKey().toByteArray(), CONTEXT)));
+    }
+
+    /** Returns an extent with its key unwrapped. @throws MoorageException KEY_UNAVAILABLE if the wrapping key is missing or another one */
+    public Extent unwrap(Extent extent) {
+        ExtentForm form = extent.getForm();
+        require(form.getKeyName());
+        try {
+            byte[] key = wrappingKeys.get(form.getKeyName()).open(form.getKey().toByteArray(), CONTEXT);
+            return extent.toBuilder()
+                    .setForm(form.toBuilder().clearKeyName().setKey(ByteString.copyFrom(key)))
+                    .build();
+        } catch (GeneralSecurityException e) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_KEY_UNAVAILABLE,
+                    "the cluster's key '" + form.getKeyName()
+                            + "' for SSE-S3 is not the one that encrypted the data; bring back"
+                            + " its former value in the Secret CLUSTER-s3-encryption, and restart the API servers");
+        }
     }
 }

@@ -1,0 +1,41 @@
+package io.moorage.protocol;
+
+import io.moorage.protocol.v1.MetadataItem;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Reads the attribute that S3's server-side encryption gives an entry: KIND;KEY-NAME;OBJECT-KEY;SIZES. With an object key the entry is
+ * <i>sealed</i>: its content is ciphertext that only the S3 front end can decrypt. Without one its content is plain, and all its extents must
+ * be encrypted, with keys that the named key of the cluster wraps.
+ */
+public final class EntryEncryption {
+    public static final String ATTRIBUTE = "s3.encryption";
+
+    /** The first store format in which entries that are not sealed name a key. */
+    public static final int FORMAT = 8;
+
+    private EntryEncryption() {}
+
+    public static Optional<MetadataItem> find(List<MetadataItem> attributes) {
+        for (MetadataItem item : attributes) {
+            if (item.getName().equals(ATTRIBUTE)) {
+                return Optional.of(item);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns the name of the key that protects the extents of an entry; "" if there is none, or the entry is sealed. */
+    public static String keyName(List<MetadataItem> attributes) {
+        return find(attributes)
+                .map(item -> item.getValue().split(";", -1))
+                .filter(fields -> fields.length == 4 && fields[2].isEmpty())
+                .map(fields -> fields[1])
+                .orElse("");
+    }
+
+    public static boolean isSealed(List<MetadataItem> attributes) {
+        return find(attributes).isPresent() && keyName(attributes).isEmpty();
+    }
+}
