@@ -1,5 +1,6 @@
 package io.moorage.node.store;
 
+import io.moorage.protocol.EntryEncryption;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader.Cursor;
@@ -68,6 +69,7 @@ final class EntryOperations {
         checkUpload(volume, append.getContent());
         Entry old = context.currentEntry(volume.id, key);
         Preconditions.check(append.getPrecondition(), append.getKey(), old);
+ if (context.format() >= EntryEncryption.FORMAT) { Preconditions.checkAttribute(append.getPrecondition(), append.getKey(), old); }
         long size = (old == null ? 0 : old.getSize()) + sizeOf(append.getContent());
         entries.checkQuota(volume, key, old, size);
         entries.checkReplaceable(volume, key, append.getKey(), old);

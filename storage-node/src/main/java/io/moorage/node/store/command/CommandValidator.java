@@ -48,7 +48,7 @@ public final class CommandValidator {
             case PUT -> {
                 KeyRules.file(command.getPut().getKey(), hidden);
                 checkContent(command.getPut().getContent());
-                checkKeyName(command.getPut().getContent(), keyNameOf(command));
+                
                 checkDescription(
                         command.getPut().getContentType(),
                         command.getPut().getMetadataList(),
@@ -59,7 +59,7 @@ public final class CommandValidator {
             case APPEND -> {
                 KeyRules.file(command.getAppend().getKey(), hidden);
                 checkContent(command.getAppend().getContent());
-                checkKeyName(command.getAppend().getContent(), keyNameOf(command));
+                
                 checkContentType(command.getAppend().getContentType());
             }
             case DELETE -> {
@@ -142,6 +142,16 @@ public final class CommandValidator {
             case SET_REPLICATION -> checkReplication(command.getSetReplication().getState());
             case CLAIM_CHUNKS -> checkCount(command.getClaimChunks().getHashesCount(), StoreLimits.MAX_HELD_EXTENTS);
             case JOIN_EXTENTS -> checkJoin(command.getJoinExtents(), hidden);
+            case EMIGRATE -> {
+                if (command.getEmigrate().hasStart()) {
+                    checkGroupId(command.getEmigrate().getStart());
+                }
+            }
+            case IMPORT_RECORDS -> {
+                if (command.getImportRecords().hasNext()) {
+                    checkGroupId(command.getImportRecords().getNext().getSourceGroupId());
+                }
+            }
             case DELETE_VOLUME, BARRIER, VERIFY_STATE, SET_CLOSED, RAISE_FORMAT, KEEP_LEASE_ALIVE, REVOKE_LEASE -> {}
             case OPERATION_NOT_SET ->
                 throw Refusal.invalid(
@@ -154,6 +164,11 @@ public final class CommandValidator {
         if (!keyNameOf(command).isEmpty()
                 || command.getAppend().getPrecondition().hasHasAttribute()) {
             return EntryEncryption.FORMAT;
+        }
+        if (command.hasEmigrate()
+                || command.hasImportRecords()
+                || command.getHoldExtents().getOwner().getMigrations() > 0) {
+            return StoreLimits.MIGRATION_FORMAT;
         }
         if (command.hasNoteReads()
                 || command.hasMoveExtents()
@@ -311,7 +326,9 @@ public final class CommandValidator {
     }
 
     /** Keeps writers that only copy attributes, as restores of earlier releases do, from storing such content in plain text. */
-    private static void checkKeyName(Content content, String keyName) {
+    public static void checkKeyName(Command command) {
+        String keyName = keyNameOf(command);
+        Content content = command.hasAppend() ? command.getAppend().getContent() : command.getPut().getContent();
         if (!keyName.isEmpty()
                 && (!content.getInline().isEmpty()
                         || content.getStored().getExtentsList().stream()
@@ -494,7 +511,9 @@ public final class CommandValidator {
     }
 
     private static void checkHold(HoldExtents hold) {
-        checkCount(hold.getExtentsCount(), StoreLimits.MAX_HELD_EXTENTS);
+        if (hold.getExtentsCount() > 0 || hold.getOwner().getMigrations() == 0) {
+            checkCount(hold.getExtentsCount(), StoreLimits.MAX_HELD_EXTENTS);
+        }
         hold.getExtentsList().forEach(CommandValidator::checkStoredExtent);
         checkGroupId(hold.getOwner().getHomeGroupId());
         if (hold.getOwner().getId() >= 0) {
