@@ -1,6 +1,5 @@
 package io.moorage.node.store;
 
-import io.moorage.protocol.EntryEncryption;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.Transaction;
 import io.moorage.node.store.GroupStore.ExtentCopy;
@@ -8,6 +7,7 @@ import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.command.CommandValidator;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Done;
@@ -123,7 +123,9 @@ final class ApplyContext {
     Result.Builder apply(Command command) {
         hidden = command.getHidden();
         CommandValidator.check(command);
- if (format() >= EntryEncryption.FORMAT) { CommandValidator.checkKeyName(command); }
+        if (format() >= EntryEncryption.FORMAT) {
+            CommandValidator.checkKeyName(command);
+        }
         Result.Builder result = Result.newBuilder();
         switch (command.getOperationCase()) {
             case PUT -> result.setChange(entryOperations.put(volume(command), command.getPut()));

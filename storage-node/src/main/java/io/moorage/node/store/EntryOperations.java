@@ -1,12 +1,12 @@
 package io.moorage.node.store;
 
-import io.moorage.protocol.EntryEncryption;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.ChangeFeedWriter.Cause;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Content;
@@ -69,7 +69,9 @@ final class EntryOperations {
         checkUpload(volume, append.getContent());
         Entry old = context.currentEntry(volume.id, key);
         Preconditions.check(append.getPrecondition(), append.getKey(), old);
- if (context.format() >= EntryEncryption.FORMAT) { Preconditions.checkAttribute(append.getPrecondition(), append.getKey(), old); }
+        if (context.format() >= EntryEncryption.FORMAT) {
+            Preconditions.checkAttribute(append.getPrecondition(), append.getKey(), old);
+        }
         long size = (old == null ? 0 : old.getSize()) + sizeOf(append.getContent());
         entries.checkQuota(volume, key, old, size);
         entries.checkReplaceable(volume, key, append.getKey(), old);

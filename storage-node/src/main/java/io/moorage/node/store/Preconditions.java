@@ -43,7 +43,7 @@ final class Preconditions {
                 throw failed(key, present, "has the attribute " + condition.getLacksAttribute());
             }
         }
-        
+
         long size = present == null ? 0 : present.getSize();
         if (condition.hasSize() && condition.getSize() != size) {
             throw failed(key, present, "has " + size + " bytes, not " + condition.getSize());
@@ -52,8 +52,13 @@ final class Preconditions {
 
     /** Checks the condition that only appends have, from store format 8 on. */
     static void checkAttribute(Precondition condition, String key, Entry present) {
-        if (condition.hasHasAttribute() && (present == null || !present.getAttributesList().contains(condition.getHasAttribute()))) {
-            throw failed(key, present, "was replaced, or has another value of the attribute " + condition.getHasAttribute().getName());
+        if (condition.hasHasAttribute()
+                && (present == null || !present.getAttributesList().contains(condition.getHasAttribute()))) {
+            throw failed(
+                    key,
+                    present,
+                    "was replaced, or has another value of the attribute "
+                            + condition.getHasAttribute().getName());
         }
     }
 

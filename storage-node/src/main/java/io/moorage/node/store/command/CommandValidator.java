@@ -48,7 +48,7 @@ public final class CommandValidator {
             case PUT -> {
                 KeyRules.file(command.getPut().getKey(), hidden);
                 checkContent(command.getPut().getContent());
-                
+
                 checkDescription(
                         command.getPut().getContentType(),
                         command.getPut().getMetadataList(),
@@ -59,7 +59,7 @@ public final class CommandValidator {
             case APPEND -> {
                 KeyRules.file(command.getAppend().getKey(), hidden);
                 checkContent(command.getAppend().getContent());
-                
+
                 checkContentType(command.getAppend().getContentType());
             }
             case DELETE -> {
@@ -328,7 +328,9 @@ public final class CommandValidator {
     /** Keeps writers that only copy attributes, as restores of earlier releases do, from storing such content in plain text. */
     public static void checkKeyName(Command command) {
         String keyName = keyNameOf(command);
-        Content content = command.hasAppend() ? command.getAppend().getContent() : command.getPut().getContent();
+        Content content = command.hasAppend()
+                ? command.getAppend().getContent()
+                : command.getPut().getContent();
         if (!keyName.isEmpty()
                 && (!content.getInline().isEmpty()
                         || content.getStored().getExtentsList().stream()
