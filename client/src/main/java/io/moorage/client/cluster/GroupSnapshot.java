@@ -1,6 +1,7 @@
 package io.moorage.client.cluster;
 
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
@@ -85,7 +86,7 @@ public final class GroupSnapshot {
         return Members.ids(members());
     }
 
-    /** Whether the group has one member too few or too many, as while one is replaced. Groups at rest have an odd number. */
+    /** Whether the group has one member too few or too many, as while one is replaced. A stable group has an odd number. */
     public boolean isChangingMembers() {
         return members().size() % 2 == 0;
     }
@@ -206,6 +207,11 @@ public final class GroupSnapshot {
         return knowsDataGroups() && !leader.orElseThrow().getDedicated() && !isClosed();
     }
 
+    /** Returns the volumes that have migrated to other groups, or are migrating. */
+    public Stream<Emigrant> departures() {
+        return Stream.concat(description().getLeavingList().stream(), description().getEmigrantsList().stream());
+    }
+
     /** Whether the group takes nothing new, because it is to be removed. */
     public boolean isClosed() {
         return leader.filter(ReplicaInfo::getClosed).isPresent();
@@ -250,7 +256,8 @@ public final class GroupSnapshot {
     }
 
     /**
-     * Whether a majority of healthy members remains when any one member stops. True for a group of one, which never has that.
+     * Whether a majority of healthy members remains when any one member stops. Always true for a group of one, so that its node can be
+     * restarted at all.
      */
     public boolean canLoseMember() {
         return leader.isPresent() && (members().size() == 1 || healthyMembers() > majority());

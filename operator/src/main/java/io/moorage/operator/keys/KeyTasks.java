@@ -50,7 +50,7 @@ public final class KeyTasks {
     private static final int MAX_ROUNDS = 8;
 
     /**
-     * What the cluster's reconciler provides.
+     * Inputs and callbacks from the cluster's reconciler.
      *
      * @param volumes the cluster's Volumes at the time of the call, by the cache
      * @param isDeleted whether the Kubernetes API confirms that a user has deleted the Volume of a name
@@ -188,8 +188,8 @@ public final class KeyTasks {
         KeyNotes.Builder noted = group.keys().notes().toBuilder();
         if (group.keys().isLocked()) {
             noted.clearVolumes()
-                    .addAllVolumes(
-                            NotedVolumes.ofLocked(group.keys().notes(), volumes, cluster, around.isDeleted, now));
+                    .addAllVolumes(NotedVolumes.ofLocked(
+                            group.keys().notes(), volumes, cluster, around.isDeleted, mayBeTarget(snapshot, id), now));
         } else if (group.leader().isPresent()) {
             noteVolumes(client, group, volumes, noted);
         }
@@ -224,6 +224,16 @@ public final class KeyTasks {
         } catch (MoorageException e) {
             // The leader may lack a majority until this round has unlocked one.
         }
+    }
+
+    private static boolean mayBeTarget(ClusterSnapshot snapshot, GroupId id) {
+        return !snapshot.isComplete()
+                || snapshot.groups().stream()
+                        .anyMatch(source ->
+                                !source.keys().exist() && source.leader().isEmpty()
+                                        || source.departures()
+                                                .anyMatch(left -> snapshot.current(GroupId.of(left.getTargetGroupId()))
+                                                        .equals(id)));
     }
 
     private static boolean isErasable(GroupSnapshot group) {

@@ -14,6 +14,7 @@ import io.moorage.api.security.Principal;
 import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.api.security.token.SessionTokens;
 import io.moorage.api.users.Users.AccessKey;
+import io.moorage.protocol.Hashes;
 import io.moorage.protocol.PercentCoding;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
@@ -124,7 +125,11 @@ public final class SignatureV4Verifier {
             AccessKey key = key(claim.credential().accessKeyId(), head.headers().first(SECURITY_TOKEN));
             byte[] signingKey =
                     SignatureV4.signingKey(key.secret(), claim.credential().scope());
-            verifySignature(head, claim, signingKey, List.of(HexFormat.of().formatHex(SignatureV4.sha256(body))));
+            verifySignature(
+                    head,
+                    claim,
+                    signingKey,
+                    List.of(HexFormat.of().formatHex(Hashes.newSha256().digest(body))));
             return key;
         });
     }
@@ -229,7 +234,8 @@ public final class SignatureV4Verifier {
                 .first("X-Amz-Content-Sha256")
                 .or(() -> head.headers().first(CONTENT_SHA256))
                 .orElse(Payload.UNSIGNED_HEADER);
-        // Who presigns a URL seldom knows the body: most sign UNSIGNED-PAYLOAD, whatever header the uploader sends.
+        // A client that presigns a URL seldom knows the body: most sign UNSIGNED-PAYLOAD, whatever header the uploader
+        // sends.
         Set<String> signedPayloads = new LinkedHashSet<>(List.of(contentSha256, Payload.UNSIGNED_HEADER));
         return verify(head, claim, Payload.Kind.parse(contentSha256), contentSha256, signedPayloads);
     }
