@@ -80,7 +80,7 @@ record GroupVolumeStore(
 
     @Override
     public VolumeHistory history() {
-        return new VolumeHistory(this, calls, pins);
+        return new VolumeHistory(this, calls);
     }
 
     @Override

@@ -103,6 +103,9 @@ final class Emigration {
             throw conflict(volume, "is not migrating");
         }
         checkSharesNothing(volume);
+        if (volume.isBeingRestored()) {
+            throw conflict(volume, "is being restored");
+        }
         long placed = volume.placements.toProto().stream()
                 .mapToLong(ExtentPlacement::getExtents)
                 .sum();

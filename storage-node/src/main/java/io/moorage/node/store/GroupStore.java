@@ -286,6 +286,29 @@ public final class GroupStore implements AutoCloseable {
         return nextLeaseEndMs;
     }
 
+    /** Returns the ids of the clones for which the leader has to propose {@code ContinueClone}. */
+    public List<Long> copyingVolumes() {
+        return List.copyOf(volumes.copying.keySet());
+    }
+
+    /** Returns the ids of the volumes for which the leader has to propose {@code ContinueRestore}. */
+    public List<Long> restoringVolumes() {
+        return List.copyOf(volumes.restoring.keySet());
+    }
+
+    /**
+     * Refuses a command that has to wait for a restore. If it went into the log, its refusal would be kept as the result of all its retries.
+     *
+     * @throws Refusal UNAVAILABLE
+     */
+    public void checkNotRestoring(Command command) {
+        String name = volumes.restoring.get(command.getVolumeId());
+        // A repeated StartRestore must get the result of its first attempt.
+        if (name != null && LargeRestore.mustWait(command) && !command.hasStartRestore()) {
+            throw LargeRestore.running(name);
+        }
+    }
+
     /**
      * Keeps a command about a volume that has migrated away out of the log, which must not get its keys and values any more.
      *

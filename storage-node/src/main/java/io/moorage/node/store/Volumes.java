@@ -18,7 +18,7 @@ import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentSkipListMap;
+
 
 /**
  * The volumes of a group, in memory and in the store, and the commands that create, change and delete them. Used by the apply
@@ -28,11 +28,16 @@ final class Volumes {
     private final Map<Long, VolumeState> byId = new TreeMap<>();
     private final Map<String, VolumeState> byName = new TreeMap<>();
 
+    /** Names of the usable clones that are unfinished, by id. Other threads read this map and the next, so changes replace them. */
+    volatile Map<Long, String> copying = Map.of();
+    /** Names of the volumes with a running {@link LargeRestore}, by id. */
+    volatile Map<Long, String> restoring = Map.of();
+
     /** The group to ask about a volume that is sealed, has left, or has not fully arrived. Such a volume is not in {@link #byId}. */
     private final Map<Long, ByteString> redirects = new TreeMap<>();
 
-    /** Targets of the volumes that have left. Other threads read it too. */
-    private final Map<Long, ByteString> emigrants = new ConcurrentSkipListMap<>();
+    /** Targets of the volumes that have left. Other threads read this map, so changes replace it. */
+    private volatile Map<Long, ByteString> emigrants = Map.of();
 
     static Volumes load(KeyValueReader store) {
         Volumes volumes = new Volumes();
@@ -41,8 +46,7 @@ final class Volumes {
                 volumes.load(store, Invariant.parse("a volume", Volume.parser(), cursor.value()));
             }
         }
-        Emigration.emigrants(store).forEach(left -> volumes.emigrants.put(left.getVolumeId(), left.getTargetGroupId()));
-        volumes.redirects.putAll(volumes.emigrants);
+        Emigration.emigrants(store).forEach(left -> volumes.addEmigrant(left.getVolumeId(), left.getTargetGroupId()));
         VolumeImport.progress(store).ifPresent(arriving -> volumes.redirect(arriving.getVolumeId(), ByteString.EMPTY));
         return volumes;
     }
@@ -76,9 +80,16 @@ final class Volumes {
 
     /** Forgets a volume that has migrated, and frees its name. */
     void forget(VolumeState volume) {
-        unload(volume);
-        emigrants.put(volume.id, volume.migration.getTargetGroupId());
+        byId.remove(volume.id);
+addEmigrant(volume.id, volume.migration.getTargetGroupId());
         byName.remove(volume.spec.getName());
+    }
+
+    private void addEmigrant(long id, ByteString target) {
+        redirect(id, target);
+        Map<Long, ByteString> changed = new TreeMap<>(emigrants);
+        changed.put(id, target);
+        emigrants = changed;
     }
 
     /** @param group empty: this one, later */
@@ -132,6 +143,21 @@ final class Volumes {
         if (volume.tombstone == null) {
             byName.put(volume.spec.getName(), volume);
         }
+        publishWork(volume);
+    }
+
+    private void publishWork(VolumeState volume) {
+        copying = with(copying, volume, volume.isUsableClone);
+        restoring = with(restoring, volume, volume.isBeingRestored());
+    }
+
+    private static Map<Long, String> with(Map<Long, String> names, VolumeState volume, boolean isIncluded) {
+        if (names.containsKey(volume.id) == isIncluded) {
+            return names;
+        }
+        Map<Long, String> changed = new TreeMap<>(names);
+        changed.compute(volume.id, (id, name) -> isIncluded ? volume.spec.getName() : null);
+        return changed;
     }
 
     /** Returns a volume or its tombstone, or null. */
@@ -139,13 +165,27 @@ final class Volumes {
         return byId.get(id);
     }
 
-    /** Returns a volume whose entries can be used. @throws Refusal VOLUME_NOT_FOUND; UNAVAILABLE for an unfinished clone */
+    /** Returns a volume whose entries can be used. @throws Refusal VOLUME_NOT_FOUND; UNAVAILABLE for an unusable clone */
     VolumeState require(long id) {
         VolumeState volume = requireUndeleted(id);
-        if (volume.cloning != null) {
+        if (volume.isUnusableClone()) {
             throw unfinished(volume.spec.getName());
         }
         return volume;
+    }
+
+    /** For the few operations that need all records of a volume. @throws Refusal UNAVAILABLE for an unfinished clone */
+    static void checkCopied(VolumeState volume) {
+        if (volume.cloning != null) {
+            throw stillCopying(volume.spec.getName());
+        }
+    }
+
+    static Refusal stillCopying(String name) {
+        return Refusal.of(
+                ErrorCode.ERROR_CODE_UNAVAILABLE,
+                "volume '" + name + "' is a clone whose records are still being copied, and this operation needs"
+                        + " all of them; try again later");
     }
 
     /** Also returns an unfinished clone. @throws Refusal VOLUME_NOT_FOUND */
@@ -200,6 +240,7 @@ final class Volumes {
                 transaction.put(
                         Family.META, Keys.volume(volume.id), volume.toProto().toByteArray());
                 volume.dirty = false;
+                publishWork(volume);
             }
         }
     }
@@ -224,6 +265,7 @@ final class Volumes {
                 .setVersion(context.version)
                 .build());
         volume.cloning = cloning;
+        volume.isUsableClone = cloning != null && context.format() >= 8;
         volume.dirty = true;
         if (context.format() >= 3) {
             volume.assignOwnerId();
@@ -265,7 +307,7 @@ final class Volumes {
     }
 
     /** Passes a new key generation on to tombstones, which have no Volume resource that could ask for it. */
-    private void rekeyDeletedLenders(ApplyContext context, VolumeState borrower) {
+    void rekeyDeletedLenders(ApplyContext context, VolumeState borrower) {
         for (long id : borrower.loans.keySet()) {
             VolumeState lender = requireAny(id);
             FormPolicy before = lender.spec.getForm();
@@ -312,13 +354,16 @@ final class Volumes {
                             + " extents of entries that were moved from it to other volumes, as buckets of earlier releases"
                             + " are. Keep it, or delete those volumes first");
         }
-        if (volume.cloning != null) {
-            if (!delete.getForce()) {
+        if (!delete.getForce()) {
+            if (volume.isUnusableClone()) {
                 checkSourceExists(volume);
+            } else {
+                LargeRestore.checkNotRunning(volume);
+                checkEmpty(context, volume);
             }
+        }
+        if (volume.cloning != null) {
             pins.releaseSourceOf(volume);
-        } else if (!delete.getForce()) {
-            checkEmpty(context, volume);
         }
         byName.remove(volume.spec.getName());
         context.emigration.cancel(volume);
@@ -350,6 +395,8 @@ final class Volumes {
         }
         context.transaction.delete(Family.META, Keys.volume(volume.id));
         byId.remove(volume.id);
+        copying = with(copying, volume, false);
+        restoring = with(restoring, volume, false);
         context.referenced.removeIf(extent -> extent.volumeId() == volume.id);
         context.released.removeIf(extent -> extent.volumeId() == volume.id);
         context.droppedVolumes.add(volume.id);
