@@ -12,6 +12,7 @@ import io.moorage.client.FileBatches.SmallFile;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.VolumeStore;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ListResponse;
@@ -207,13 +208,14 @@ public final class VolumeRestore {
     private static PutOptions options(KeyedNode saved) {
         Entry entry = saved.node().entry();
         return new PutOptions(
-                saved.key(),
-                entry.getContentType(),
-                entry.getMetadataList(),
-                Precondition.getDefaultInstance(),
-                entry::getDigestsList,
-                entry::getAttributesList,
-                remaining(entry.getLock()));
+                        saved.key(),
+                        entry.getContentType(),
+                        entry.getMetadataList(),
+                        Precondition.getDefaultInstance(),
+                        entry::getDigestsList,
+                        entry::getAttributesList,
+                        remaining(entry.getLock()))
+                .withKeyName(EntryEncryption.keyName(entry.getAttributesList()));
     }
 
     /** A retention that has ended cannot be set again. */

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Reads and writes many small files of a volume at a time. A call for each file would cost more than its bytes do. Hidden keys are not
@@ -50,21 +51,26 @@ public final class FileBatches {
      * @param call without an idempotency key
      */
     public void put(List<SmallFile> files, CallOptions call) throws IOException {
-        List<Command.Builder> commands = files.stream()
+        // A single put encrypts the content with the key that the options name. Inline content would be plain.
+        Map<Boolean, List<SmallFile>> byIsPlain = files.stream()
+                .collect(
+                        Collectors.partitioningBy(file -> file.options.keyName().isEmpty()));
+        List<SmallFile> inline = byIsPlain.get(true);
+        List<Command.Builder> commands = inline.stream()
                 .map(file -> Command.newBuilder()
                         .setPut(GroupVolumeStore.command(
                                 file.options,
                                 Content.newBuilder().setInline(file.content).build())))
                 .toList();
-        List<SmallFile> withoutRoom = new ArrayList<>();
+        List<SmallFile> single = new ArrayList<>(byIsPlain.get(false));
         new CommandBatches(calls).submit(store.volume(), commands, call, (failure, index) -> {
             if (failure.code() != ErrorCode.ERROR_CODE_DISK_FULL) {
                 throw failure;
             }
-            withoutRoom.add(files.get(index));
+            // A single put stores the bytes in another group if only the home group's disk is full.
+            single.add(inline.get(index));
         });
-        // A single put stores the bytes in another group if only the home group's disk is full.
-        for (SmallFile file : withoutRoom) {
+        for (SmallFile file : single) {
             store.put(file.options, file.content.newInput(), file.content.size(), call);
         }
     }

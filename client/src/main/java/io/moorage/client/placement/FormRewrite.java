@@ -41,10 +41,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -90,6 +88,9 @@ public final class FormRewrite {
 
     /** Attempts to cut the first of the files into chunks. */
     private int attempts;
+
+    /** Extents to list next. Grows while pages have no outdated ones. */
+    private int pageSize = MAX_STEP_EXTENTS;
 
     private long listedAtMs;
     private boolean isListed;
@@ -166,7 +167,7 @@ public final class FormRewrite {
         if (!retries.isEmpty()) {
             return rewrite(List.of(retries.remove()));
         }
-        ListExtentsResponse page = client.extents().list(volume.group(), volume.id(), afterExtent, PAGE, 0);
+        ListExtentsResponse page = client.extents().list(volume.group(), volume.id(), afterExtent, pageSize, 0);
         List<StoredExtent> outdated = new ArrayList<>();
         long bytes = 0;
         Iterator<StoredExtent> listed = page.getExtentsList().iterator();
@@ -180,6 +181,7 @@ public final class FormRewrite {
         }
         isListed = !listed.hasNext() && !page.getMore();
         listedAtMs = page.getNowMs();
+        pageSize = outdated.isEmpty() ? Math.min(PAGE, 2 * pageSize) : MAX_STEP_EXTENTS;
         try {
             return outdated.isEmpty() ? 0 : rewrite(outdated);
         } catch (MoorageException e) {
@@ -208,7 +210,6 @@ public final class FormRewrite {
                             volume,
                             reader,
                             new ExtentJoiner.Run(first, end),
-                            position,
                             join -> submit(Command.newBuilder().setJoinExtents(join)));
                     return bytes;
                 }
@@ -223,13 +224,14 @@ public final class FormRewrite {
         return !extent.getInline()
                 && !ColdPlaces.isCold(extent)
                 && !ExtentForms.isChunk(extent)
+                && !ExtentForms.hasWrappedKey(extent)
                 && extent.getForm().getRevision() < state.getFormRevision()
                 && (extent.getOwnerId() == 0 || extent.getOwnerId() == state.getOwnerId());
     }
 
     private long rewrite(List<StoredExtent> outdated) throws IOException, InterruptedException {
         MoveExtents.Builder move = MoveExtents.newBuilder().setListedAtMs(listedAtMs);
-        Map<GroupId, List<Extent>> copies = new HashMap<>();
+
         long bytes = 0;
         try (ContentUpload upload = writer.replacements(volume, state)) {
             for (StoredExtent each : outdated) {
@@ -242,7 +244,11 @@ public final class FormRewrite {
                     bytes += Math.min(old.getLength(), ExtentEncoder.PIECE_BYTES);
                     continue;
                 }
-                Extent copy = upload.write(open(old, old.getLength()), old.getLength(), old.getIdHigh())
+                Extent copy = upload.write(
+                                open(old, old.getLength()),
+                                old.getLength(),
+                                old.getForm().getKeyName(),
+                                old.getIdHigh())
                         .build();
                 if (copy.getLength() != old.getLength() || copy.getCrc32C() != old.getCrc32C()) {
                     throw new MoorageException(
@@ -254,18 +260,10 @@ public final class FormRewrite {
                         .setTo(ExtentCalls.id(copy).toBuilder()
                                 .setGroupId(copy.getGroupId())
                                 .setOwnerId(state.getOwnerId()));
-                copies.computeIfAbsent(GroupId.of(copy.getGroupId()), group -> new ArrayList<>())
-                        .add(ExtentCalls.id(copy));
+
                 bytes += old.getLength();
             }
-            upload.finish();
-            ClusterSnapshot cluster = checkCluster();
-            for (Map.Entry<GroupId, List<Extent>> inGroup : copies.entrySet()) {
-                GroupSnapshot group = cluster.group(inGroup.getKey())
-                        .orElseThrow(() -> new MoorageException(
-                                ErrorCode.ERROR_CODE_UNAVAILABLE, "group " + inGroup.getKey() + " does not answer"));
-                Relocation.awaitCopies(client.extents(), group, state, inGroup.getValue());
-            }
+            upload.finishOnAllReplicas(client.extents(), this::checkCluster);
             upload.commit(() -> submit(Command.newBuilder().setMoveExtents(move)));
         }
         return bytes;
@@ -273,7 +271,12 @@ public final class FormRewrite {
 
     private boolean needsNewBytes(Extent extent) throws IOException {
         ExtentForm form = extent.getForm();
-        if (form.getKeyGeneration() != policy.getKeyGeneration()) {
+        if (ExtentForms.hasWrappedKey(extent)) {
+            // The volume's keys do not concern it. And if its own is gone, it must not hold up their rotation for ever.
+            if (!stored.hasKeyOf(extent)) {
+                return false;
+            }
+        } else if (form.getKeyGeneration() != policy.getKeyGeneration()) {
             return true;
         }
         if (ColdPlaces.isCold(extent)) {

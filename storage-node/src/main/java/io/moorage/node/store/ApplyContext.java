@@ -8,6 +8,7 @@ import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.command.CommandValidator;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Done;
@@ -125,6 +126,9 @@ final class ApplyContext {
     Result.Builder apply(Command command) {
         hidden = command.getHidden();
         CommandValidator.check(command);
+        if (format() >= EntryEncryption.FORMAT) {
+            CommandValidator.checkKeyName(command);
+        }
         largeRestore.checkAllowed(command);
         Result.Builder result = Result.newBuilder();
         switch (command.getOperationCase()) {

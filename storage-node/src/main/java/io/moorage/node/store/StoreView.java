@@ -71,8 +71,6 @@ public final class StoreView implements AutoCloseable {
         return position.version();
     }
 
-    
-
     /** Returns all volumes, with unfinished clones and tombstones. */
     public List<Volume> volumes() {
         List<Volume> volumes = new ArrayList<>();

@@ -19,7 +19,6 @@ import io.moorage.protocol.v1.VolumeSpec;
 import java.util.Map;
 import java.util.TreeMap;
 
-
 /**
  * The volumes of a group, in memory and in the store, and the commands that create, change and delete them. Used by the apply
  * thread only.
@@ -81,7 +80,7 @@ final class Volumes {
     /** Forgets a volume that has migrated, and frees its name. */
     void forget(VolumeState volume) {
         byId.remove(volume.id);
-addEmigrant(volume.id, volume.migration.getTargetGroupId());
+        addEmigrant(volume.id, volume.migration.getTargetGroupId());
         byName.remove(volume.spec.getName());
     }
 

@@ -49,7 +49,8 @@ class StoreFormatTest {
         "4, -6361606131572325247",
         "5, -2819302791031078079",
         "6, -5677440147430918168",
-        "7, -477482939915495751"
+        "7, -477482939915495751",
+        "8, 2832315470417473992"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
