@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Proposes the steps of unfinished clones and running restores, in the groups that this node leads. A group has one step in flight, so
- * other commands wait for one step at most. Its volumes take turns. Steps pause while the disk is full. Thread-safe.
+ * other commands wait for one step at most. Its volumes take turns. Steps pause while the disk has used up most of its reserve. Thread-safe.
  */
 final class VolumeSteps {
 
@@ -78,18 +78,16 @@ final class VolumeSteps {
         }
     }
 
-    /** @throws CallException DISK_FULL */
+    /** Both kinds of steps may use the reserve: a restore blocks deletes, and an unfinished clone keeps them from freeing space. */
     private List<Command> dueSteps(GroupStore store) {
         List<Command> due = new ArrayList<>();
-        for (long volume : store.restoringVolumes()) {
-            // A restore blocks deletes in its volume, so it may use a part of the reserve.
-            space.requireRoomForEntry();
+        for (long volume : space.hasRoomForLogs() ? store.restoringVolumes() : List.<Long>of()) {
             due.add(Command.newBuilder()
                     .setVolumeId(volume)
                     .setContinueRestore(ContinueRestore.newBuilder().setLimit(RESTORE_LIMIT))
                     .build());
         }
-        for (long volume : space.isFull() ? List.<Long>of() : store.copyingVolumes()) {
+        for (long volume : space.hasRoomForEntry() ? store.copyingVolumes() : List.<Long>of()) {
             due.add(Command.newBuilder()
                     .setVolumeId(volume)
                     .setContinueClone(ContinueClone.newBuilder().setLimit(CLONE_LIMIT))

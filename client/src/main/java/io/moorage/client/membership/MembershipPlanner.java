@@ -207,7 +207,8 @@ public final class MembershipPlanner {
         return group.isChangingMembers()
                 && group.members().size() == policy.replicas().applyAsInt(group.id()) + 1
                 && group.areAll(ReplicaHealth.FOLLOWING)
-                && group.memberIds().stream().anyMatch(id -> !group.is(ReplicaHealth.HEALTHY, id) && !isFull(id));
+                && group.memberIds().stream()
+                        .anyMatch(id -> !group.is(ReplicaHealth.HEALTHY, id) && !isFull(id) && !isDraining(id));
     }
 
     private boolean hasSurplus(GroupSnapshot group) {

@@ -76,7 +76,8 @@ public final class KeySources {
                                         "Secret " + name))
                                 .orElse(ClusterKeys.NONE);
                     } catch (UnusableKeyException | IllegalArgumentException e) {
-                        throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, e.getMessage());
+                        // Not UNAVAILABLE, with which a backup would go on without the file.
+                        throw new MoorageException(ErrorCode.ERROR_CODE_KEY_UNAVAILABLE, e.getMessage());
                     }
                 },
                 Duration.ofSeconds(10));

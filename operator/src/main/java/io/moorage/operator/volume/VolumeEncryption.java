@@ -177,7 +177,7 @@ final class VolumeEncryption {
             return Optional.of("its data key is being wrapped anew; keep the former wrapping key");
         }
         // A clone reads extents of its source.
-        long outdated = stored.getLoansCount() > 0
+        long outdated = stored.getLoansCount() > 0 || stored.hasCopying()
                 ? Math.max(
                         stored.getOutdatedExtents(),
                         group.group().description().getKeys().getOutdatedExtents())

@@ -306,7 +306,9 @@ final class VolumeLifecycle {
         if (status == null
                 || status.volumeId() == null
                 || Objects.equals(
-                        status.observedGeneration(), volume.getMetadata().getGeneration())) {
+                                status.observedGeneration(),
+                                volume.getMetadata().getGeneration())
+                        && !StatusConditions.isTrue(status.conditions(), Moorage.PROGRESSING)) {
             return;
         }
         GroupId group = GroupIds.recovered(cluster).current(GroupId.parse(status.group()));

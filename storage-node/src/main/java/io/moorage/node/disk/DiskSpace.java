@@ -118,9 +118,14 @@ public final class DiskSpace {
         }
     }
 
-    /** Checks that an entry may be written that brings no data. @throws CallException DISK_FULL */
+    /** Whether an entry may be written that brings no data. */
+    public boolean hasRoomForEntry() {
+        return free.get() >= reserveBytes() / 2;
+    }
+
+    /** @throws CallException DISK_FULL unless {@link #hasRoomForEntry} */
     public void requireRoomForEntry() {
-        if (free.get() < reserveBytes() / 2) {
+        if (!hasRoomForEntry()) {
             throw diskFull(reserveBytes() / 2);
         }
     }

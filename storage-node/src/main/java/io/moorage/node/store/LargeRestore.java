@@ -187,7 +187,7 @@ final class LargeRestore {
     static boolean mustWait(Command command) {
         return switch (command.getOperationCase()) {
             case GRANT_LEASE, KEEP_LEASE_ALIVE -> false;
-            case JOIN_EXTENTS, UPDATE_VOLUME, SET_REPLICATION -> true;
+            case JOIN_EXTENTS, SET_REPLICATION -> true;
             default -> ReplicationOperations.isWrite(command);
         };
     }
@@ -195,9 +195,24 @@ final class LargeRestore {
     /** @throws Refusal UNAVAILABLE if the command has to wait for a restore of its volume */
     void checkAllowed(Command command) {
         VolumeState volume = context.volumes.byId(command.getVolumeId());
-        if (volume != null && volume.isBeingRestored() && mustWait(command)) {
+        if (volume != null
+                && volume.isBeingRestored()
+                && (mustWait(command)
+                        || command.hasUpdateVolume()
+                                && !changesOnlyLabels(
+                                        volume.spec, command.getUpdateVolume().getSpec()))) {
             throw running(volume.spec.getName());
         }
+    }
+
+    /** Labels carry the deletion policy, which must not lag behind the Volume resource. */
+    private static boolean changesOnlyLabels(VolumeSpec before, VolumeSpec after) {
+        return !after.equals(before)
+                && after.toBuilder()
+                        .clearLabels()
+                        .addAllLabels(before.getLabelsList())
+                        .build()
+                        .equals(before);
     }
 
     /** @throws Refusal UNAVAILABLE */

@@ -6,6 +6,7 @@ import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.CurrentEntries.HistoryRecord;
 import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.Lenders;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
@@ -146,8 +147,9 @@ final class TierPlan {
         }
         // An extent gets its new key first, so that no plain bytes leave a volume that is being encrypted.
         return policy.getMayOffload()
-                && extent.getPlain().getForm().getKeyGeneration()
-                        == volume.getSpec().getForm().getKeyGeneration()
+                && (ExtentForms.hasWrappedKey(extent.getPlain())
+                        || extent.getPlain().getForm().getKeyGeneration()
+                                == volume.getSpec().getForm().getKeyGeneration())
                 && (vote == Vote.COLD || vote == Vote.FORMERLY_COLD)
                 && !wasReadLately(extent);
     }

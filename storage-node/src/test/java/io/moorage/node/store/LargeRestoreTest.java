@@ -17,6 +17,7 @@ import io.moorage.protocol.v1.ExpireLeases;
 import io.moorage.protocol.v1.GrantLease;
 import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.KvPut;
+import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReleasePin;
@@ -24,6 +25,7 @@ import io.moorage.protocol.v1.RestoreProgress;
 import io.moorage.protocol.v1.RestoreProgress.Phase;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.Transact;
+import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -53,6 +55,21 @@ class LargeRestoreTest {
         assertThat(sizes(0)).containsExactly(0L, 0L, 0L);
         assertThat(view().pins(ID)).extracting(Pin::getName).containsExactly("s");
         assertThat(volume.apply(put("a", "1")).hasFailure()).isFalse();
+    }
+
+    @Test
+    void onlyLabelsCanChangeMeanwhile() {
+        start();
+        VolumeSpec spec = view().volume(ID).orElseThrow().getSpec();
+        VolumeSpec.Builder labelled = spec.toBuilder()
+                .addLabels(MetadataItem.newBuilder().setName("policy").setValue("Retain"));
+        assertThat(update(labelled).hasFailure()).isFalse();
+        assertThat(update(labelled.setQuotaBytes(1)).getFailure().getMessage()).contains("is being restored");
+    }
+
+    private Result update(VolumeSpec.Builder spec) {
+        return volume.apply(
+                Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setSpec(spec)));
     }
 
     @Test
