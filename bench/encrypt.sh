@@ -3,7 +3,8 @@
 # compares everything, and searches the disks for plain text. Needs jq, and curl 7.84 or newer.
 #
 #   bench/encrypt.sh DIRECTORY
-#   KILL_EVERY=15 bench/encrypt.sh DIRECTORY    also kills a storage node every 15 s, and starts it again
+#   KILL_EVERY=30 bench/encrypt.sh DIRECTORY    also kills a storage node every 30 s, and starts it again. The hand-over
+#                                               waits for all nodes, so leave them time to catch up
 set -euo pipefail
 home=$(cd "$(dirname "$0")/.." && pwd)
 # shellcheck source=bench/servers.sh
