@@ -62,6 +62,8 @@ awk '$2 ~ /^20/ { print "url = " $3 }' "$work/small.ledger" | call --fail --fail
 moorage get -r payroll@before:confidential/ "$work/copy"
 diff -r "$work/tree" "$work/copy"
 moorage fsck payroll
+# What interrupted uploads leave behind is freed only after a day.
+[ -z "${KILL_EVERY:-}" ] || { echo "all files are equal"; exit; }
 echo "$(files_with_plain_text) files have plain text; waiting until the former extents are freed, for up to 25 minutes"
 for _ in $(seq 50); do
   [ "$(files_with_plain_text)" = 0 ] && echo "all files are equal, and no plain text is left on the disks" && exit
