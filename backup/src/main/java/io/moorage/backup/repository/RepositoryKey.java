@@ -42,7 +42,7 @@ final class RepositoryKey {
     private final SecretKeySpec encryption;
     private final SecretKeySpec nonceKey;
     private final byte[] authentication;
-    /** Guarded by its own monitor. */
+    /** Threads synchronize on this object to use it. */
     private final Cipher nonces;
 
     /** @param bytes 32 for encryption, 16 for the nonce of the authentication, 16 for the authentication */

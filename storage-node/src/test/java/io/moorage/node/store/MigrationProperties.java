@@ -135,7 +135,7 @@ class MigrationProperties {
                 .isFalse();
         Map<Family, Map<String, String>> sealed = source.volumeRecords();
         while (target.volume().isEmpty()) {
-            // The source goes on for its other volumes.
+            // The source keeps sweeping for its other volumes.
             sweep(source, 100_000);
             copy(random.nextInt(3000) + 1);
         }
