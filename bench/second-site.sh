@@ -2,7 +2,8 @@
 # A drill with two local clusters, east and west, and a writer that keeps a ledger of acknowledged writes. The link between
 # them is cut, slowed and healed; east is killed; west is promoted by force in the middle of a round; east fails back, and
 # takes over again as planned. Fails if a write is missing that the status had reported as replicated, or if any other
-# write is not in the snapshot of diverged writes. Needs kubectl, jq and python3.
+# write is not in the snapshot of diverged writes. Last, it fails over with maxLag, and fails if both sites accept writes at
+# any time. Needs kubectl, jq and python3.
 #
 #   [NODES=3] bench/second-site.sh DIRECTORY
 set -euo pipefail
@@ -28,6 +29,7 @@ status() { at "$1" kubectl get mvol orders -o json | jq -cr ".status.replication
 set_spec() { at "$1" kubectl patch mvol orders --type merge -p "spec: $2" >/dev/null; }
 request() { curl -K "$work/$1/curlrc" -s -o /dev/null -w '%{http_code}' "${@:3}" "http://127.0.0.1:${port[$1]}/storage/volumes/orders/files/$2" 2>/dev/null || true; }
 has() { [[ $(request "$1" "$2" --head) == 200 ]]; }
+answers() { [[ $(request "$2" "$3" -T "$0") == "$1" ]]; } # STATUS SITE FILE; of a write
 shows() { [[ $(status "$1" "$2") == true ]]; }
 has_carried() { (($(<"$work/carried") > $1)); }
 await() {
@@ -169,3 +171,30 @@ diff -r "$work/east.files" "$work/west.files"
 diff -r "$work/tree" "$work/west.files/moved/tree"
 (($(find "$work/west.files/east" -type f | wc -l) == replicated))
 say "east has all $found writes of west, and both sites are equal"
+
+for site in east west; do set_spec $site '{promotion: null, replicateTo: {maxLag: 30s}}'; done
+await shows west '.writableUntil != null'
+link cut
+await shows east '.writableUntil < (now | todate)'
+answers 409 east refused
+link up
+await answers 201 east resumed
+say "with maxLag, a cut link made east read-only, and healing it made east writable"
+
+rm "$work/east.ledger"
+write east &
+pids+=($!)
+await_checkpoint east
+link cut
+cut_ms=$(date +%s%3N)
+set_spec west "{role: Primary, promotion: {forceEpoch: $(($(status west .epoch) + 1))}}"
+await answers 201 west promoted
+first_ms=$(date +%s%3N)
+answers 409 east refused
+wait "${pids[-1]}"
+say "after the cut, east took writes for $(($(tail -n 1 "$work/east.ledger" | cut -d' ' -f1) - cut_ms)) ms; west began after $((first_ms - cut_ms)) ms"
+at east moorage down --signal KILL >/dev/null
+at east moorage up >/dev/null
+await answers 409 east refused
+[[ $(request east refused --head) == 404 ]]
+say "east is still read-only after a restart, without any contact"

@@ -33,5 +33,8 @@ spec:
   role: Primary
   replicateTo:
     site: west
+    # Writes stop if west is this far behind, and a forced promotion waits for that. Without it, writes never stop,
+    # but after a forced promotion both sites accept them until the link is back.
+    maxLag: 30m
   # Mistakes are replicated too. With a history window, either site can undo them.
   historyWindow: 24h

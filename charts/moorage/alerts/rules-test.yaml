@@ -305,6 +305,8 @@ tests:
       - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x100'}
       - {series: 'moorage_replication_checkpoint_seconds{namespace="storage", volume="cut"}', values: '0+60x10 600x60'}
       - {series: 'moorage_replication_checkpoint_seconds{namespace="storage", volume="idle"}', values: '0+60x70'}
+      - {series: 'moorage_replication_writable_until_seconds{namespace="storage", volume="cut"}', values: '1800+60x10 2400x60'}
+      - {series: 'moorage_replication_writable_until_seconds{namespace="storage", volume="idle"}', values: '1800+60x70'}
       - {series: 'moorage_replication_healthy{namespace="storage", volume="new"}', values: '0x70'}
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
@@ -314,6 +316,7 @@ tests:
         eval_time: 40m
         exp_samples:
           - {labels: 'ALERTS{alertname="MoorageReplicationBehind", alertstate="firing", severity="warning", namespace="storage", volume="cut"}', value: 1}
+          - {labels: 'ALERTS{alertname="MoorageWritesWillStop", alertstate="firing", severity="critical", namespace="storage", volume="cut"}', value: 1}
           - {labels: 'ALERTS{alertname="MoorageReplicationUnhealthy", alertstate="firing", severity="warning", namespace="storage", volume="new"}', value: 1}
   - name: a short lock after a restart, a lasting one, and a key service that is away
     interval: 1m

@@ -232,6 +232,17 @@ groups:
           summary: >-
             The copy of Volume {{ $labels.namespace }}/{{ $labels.volume }} at its second site is {{ $value | humanizeDuration }} old.
           description: Losing the primary now would lose all writes after the last checkpoint.
+      - alert: MoorageWritesWillStop
+        # More than half of replicateTo.maxLag has passed since the latest checkpoint.
+        expr: >-
+          max by (namespace, volume) (moorage_replication_writable_until_seconds) - time()
+          < time() - max by (namespace, volume) (moorage_replication_checkpoint_seconds)
+        labels:
+          severity: critical
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragewriteswillstop
+          summary: Volume {{ $labels.namespace }}/{{ $labels.volume }} is read-only, or will be soon, because its second site is behind.
+          description: Its status.replication.writableUntil says when writes stop.
       - alert: MoorageReplicationUnhealthy
         expr: max by (namespace, volume) (moorage_replication_healthy) == 0
         for: 30m

@@ -541,9 +541,13 @@ spec:
                 description: "Permits a standby to become the primary. Each value works once, and may stay in the resource."
                 properties:
                   forceEpoch:
-                    description: "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then, and the former primary accepts writes until one site reaches the other. At least 1."
+                    description: "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then. With replicateTo.maxLag, the promotion waits until the former primary is read-only. Without it, that site accepts writes until one site reaches the other. At least 1."
                     minimum: 1
                     type: integer
+                  otherSiteIsStopped:
+                    default: false
+                    description: "If true, forceEpoch does not wait for replicateTo.maxLag. Set it only if the former primary cannot accept writes, and remove it afterwards. Defaults to false."
+                    type: boolean
                   token:
                     description: status.replication.demotionToken of the former primary. It proves that that volume is read-only and that this one has all its writes.
                     maxLength: 64
@@ -566,6 +570,13 @@ spec:
                     default: false
                     description: "If false, replication pauses while this volume has less than a tenth of the entries of the target, so that emptying it by mistake does not empty the target. Defaults to false."
                     type: boolean
+                  maxLag:
+                    description: "Refuse writes while the target's latest checkpoint is older than this, such as 30m. A forced promotion waits for as long, so that two sites never both accept writes. Set it at both sites. If omitted, writes never depend on the target. Must be a duration from 30s to 24h, such as 30m."
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: "must be a duration from 30s to 24h, such as 30m"
+                      rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('30s') && duration(self) <= duration('24h')"
                   site:
                     description: Name of a site in spec.sites of the StorageCluster.
                     maxLength: 63
@@ -1037,6 +1048,9 @@ spec:
                     type: integer
                   role:
                     description: "Primary, Demoting, Standby, Resyncing, Promoting or Fenced. Only a Primary accepts writes."
+                    type: string
+                  writableUntil:
+                    description: "While replicateTo.maxLag is in force: the primary refuses writes from this time on, unless a later checkpoint arrives."
                     type: string
                 type: object
               sizeBytes:
@@ -1596,9 +1610,13 @@ spec:
                 description: "Permits a standby to become the primary. Each value works once, and may stay in the resource."
                 properties:
                   forceEpoch:
-                    description: "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then, and the former primary accepts writes until one site reaches the other. At least 1."
+                    description: "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then. With replicateTo.maxLag, the promotion waits until the former primary is read-only. Without it, that site accepts writes until one site reaches the other. At least 1."
                     minimum: 1
                     type: integer
+                  otherSiteIsStopped:
+                    default: false
+                    description: "If true, forceEpoch does not wait for replicateTo.maxLag. Set it only if the former primary cannot accept writes, and remove it afterwards. Defaults to false."
+                    type: boolean
                   token:
                     description: status.replication.demotionToken of the former primary. It proves that that volume is read-only and that this one has all its writes.
                     maxLength: 64
@@ -1621,6 +1639,13 @@ spec:
                     default: false
                     description: "If false, replication pauses while this volume has less than a tenth of the entries of the target, so that emptying it by mistake does not empty the target. Defaults to false."
                     type: boolean
+                  maxLag:
+                    description: "Refuse writes while the target's latest checkpoint is older than this, such as 30m. A forced promotion waits for as long, so that two sites never both accept writes. Set it at both sites. If omitted, writes never depend on the target. Must be a duration from 30s to 24h, such as 30m."
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: "must be a duration from 30s to 24h, such as 30m"
+                      rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('30s') && duration(self) <= duration('24h')"
                   site:
                     description: Name of a site in spec.sites of the StorageCluster.
                     maxLength: 63
@@ -2092,6 +2117,9 @@ spec:
                     type: integer
                   role:
                     description: "Primary, Demoting, Standby, Resyncing, Promoting or Fenced. Only a Primary accepts writes."
+                    type: string
+                  writableUntil:
+                    description: "While replicateTo.maxLag is in force: the primary refuses writes from this time on, unless a later checkpoint arrives."
                     type: string
                 type: object
               sizeBytes:

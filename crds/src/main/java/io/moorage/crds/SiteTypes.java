@@ -8,6 +8,7 @@ import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
+import io.fabric8.generator.annotation.ValidationRule;
 import io.moorage.crds.CommonTypes.Reference;
 import io.soabase.recordbuilder.core.RecordBuilder;
 
@@ -82,7 +83,16 @@ public final class SiteTypes {
             @JsonPropertyDescription(
                     "If false, replication pauses while this volume has less than a tenth of the entries of the target, so that emptying it by mistake does not empty the target.")
             @Default("false")
-            Boolean allowMassDeletion) {
+            Boolean allowMassDeletion,
+
+            @JsonPropertyDescription(
+                    "Refuse writes while the target's latest checkpoint is older than this, such as 30m. A forced promotion waits for as long, so that two sites never both accept writes. Set it at both sites. If omitted, writes never depend on the target.")
+            @Size(max = 32)
+            @ValidationRule(
+                    value = ValidationRules.IS_DURATION
+                            + " && duration(self) >= duration('30s') && duration(self) <= duration('24h')",
+                    message = "must be a duration from 30s to 24h, such as 30m")
+            String maxLag) {
         public ReplicateTo {
             allowMassDeletion = allowMassDeletion != null && allowMassDeletion;
         }
@@ -97,9 +107,18 @@ public final class SiteTypes {
             String token,
 
             @JsonPropertyDescription(
-                    "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then, and the former primary accepts writes until one site reaches the other.")
+                    "Promotes without a token if it is status.replication.epoch plus 1. Writes after status.replication.checkpointTime are missing then. With replicateTo.maxLag, the promotion waits until the former primary is read-only. Without it, that site accepts writes until one site reaches the other.")
             @Min(1)
-            Long forceEpoch) {}
+            Long forceEpoch,
+
+            @JsonPropertyDescription(
+                    "If true, forceEpoch does not wait for replicateTo.maxLag. Set it only if the former primary cannot accept writes, and remove it afterwards.")
+            @Default("false")
+            Boolean otherSiteIsStopped) {
+        public Promotion {
+            otherSiteIsStopped = otherSiteIsStopped != null && otherSiteIsStopped;
+        }
+    }
 
     /** Observed state of a volume's replication. */
     @RecordBuilder
@@ -126,6 +145,10 @@ public final class SiteTypes {
 
             @JsonPropertyDescription("On a primary: number of keys that were written or deleted since checkpointTime.")
             Long lagEntries,
+
+            @JsonPropertyDescription(
+                    "While replicateTo.maxLag is in force: the primary refuses writes from this time on, unless a later checkpoint arrives.")
+            String writableUntil,
 
             @JsonPropertyDescription("After a demotion: the value for spec.promotion.token at the other site.")
             String demotionToken,

@@ -7,6 +7,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.replication.RoleChanges;
 import io.moorage.client.replication.VolumeReplication;
+import io.moorage.client.replication.WriteLeases;
 import io.moorage.protocol.v1.BeginRound;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
@@ -61,6 +62,15 @@ public final class ReplicationSender {
      */
     public record Backlog(long entries, long bytes) {}
 
+    /** @param maxLagMs duration of the {@linkplain WriteLeases write lease}; 0: clients can write at any lag */
+    public record SendPolicy(boolean allowsMassDeletion, long maxLagMs) {
+        public static final SendPolicy DEFAULT = new SendPolicy(false, 0);
+
+        private long heartbeatMs() {
+            return maxLagMs == 0 ? HEARTBEAT.toMillis() : Math.min(HEARTBEAT.toMillis(), maxLagMs / 4);
+        }
+    }
+
     private final VolumeStore store;
     private final VolumeReplication replication;
     private final ChangedKeys changes;
@@ -91,8 +101,7 @@ public final class ReplicationSender {
     }
 
     /** Runs or continues one round. Does nothing unless the volume is a primary or is being demoted. */
-    public SendResult send(ReplicationTarget target, boolean allowsMassDeletion)
-            throws IOException, InterruptedException {
+    public SendResult send(ReplicationTarget target, SendPolicy policy) throws IOException, InterruptedException {
         ReplicationState before = replication.read().getReplication();
         if (!RoleChanges.isSender(before)) {
             return SendResult.DONE;
@@ -110,7 +119,7 @@ public final class ReplicationSender {
         if (RoleChanges.isRival(own, peer)) {
             return SendResult.TWO_PRIMARIES;
         }
-        if (isIdle(own, peer)) {
+        if (isIdle(own, peer, policy)) {
             return SendResult.DONE;
         }
         boolean isResumed = own.hasPending()
@@ -121,13 +130,14 @@ public final class ReplicationSender {
                 return SendResult.SOURCE_OUTDATED;
             }
             own = replication.set(own.toBuilder()
-                    .setPending(SiteCheckpoint.newBuilder().setId(RoleChanges.newId()))
+                    .setPending(WriteLeases.newCheckpoint(leaseToAsk(own, peer, policy)))
                     .build());
-            if (!allowsMassDeletion && isEmptied(own, peer)) {
+            if (!policy.allowsMassDeletion && isEmptied(own, peer)) {
                 return SendResult.SOURCE_EMPTIED;
             }
         }
-        return runRound(target, own, peer, isResumed);
+        ReplicationState restricted = WriteLeases.beforeSending(own);
+        return runRound(target, restricted.equals(own) ? own : replication.set(restricted), peer, isResumed);
     }
 
     /** Catches up with a commit whose answer was lost. */
@@ -138,20 +148,37 @@ public final class ReplicationSender {
     }
 
     private static ReplicationState committed(ReplicationState own, SiteCheckpoint atTarget) {
-        return own.toBuilder()
-                .setBase(own.getPending().toBuilder().setSkippedEntries(atTarget.getSkippedEntries()))
-                .clearPending()
+        SiteCheckpoint checkpoint = own.getPending().toBuilder()
+                .setSkippedEntries(atTarget.getSkippedEntries())
                 .build();
+        return WriteLeases.commit(own.toBuilder(), checkpoint).clearPending().build();
     }
 
-    private boolean isIdle(ReplicationState own, ReplicationState peer) {
-        return own.getRole() == SiteRole.SITE_ROLE_PRIMARY
-                && own.hasBase()
-                && !own.hasPending()
+    /** Returns the duration of the next write lease, or 0. The first one waits until the target has caught up, or it would end at once. */
+    private static long leaseToAsk(ReplicationState own, ReplicationState peer, SendPolicy policy) {
+        boolean hasCaughtUp = own.hasLease() || ageMs(own.getBase()) < policy.maxLagMs / 2;
+        return isFollowing(own, peer) && hasCaughtUp ? policy.maxLagMs : 0;
+    }
+
+    private static boolean isFollowing(ReplicationState own, ReplicationState peer) {
+        return own.hasBase()
                 && peer.getRole() == SiteRole.SITE_ROLE_STANDBY
                 && !peer.getHasOwnWrites()
-                && peer.getBase().getId() == own.getBase().getId()
-                && System.currentTimeMillis() - own.getBase().getTimeMs() < HEARTBEAT.toMillis()
+                && peer.getBase().getId() == own.getBase().getId();
+    }
+
+    /** Negative if this machine's clock is behind the group time. */
+    private static long ageMs(SiteCheckpoint checkpoint) {
+        return System.currentTimeMillis() - checkpoint.getTimeMs();
+    }
+
+    private boolean isIdle(ReplicationState own, ReplicationState peer, SendPolicy policy) {
+        return own.getRole() == SiteRole.SITE_ROLE_PRIMARY
+                && !own.hasPending()
+                && isFollowing(own, peer)
+                && own.getLease().getDurationMs() == policy.maxLagMs
+                && (own.hasLease() || !peer.hasLease())
+                && Math.abs(ageMs(own.getBase())) < policy.heartbeatMs()
                 && !changedSince(own.getBase()).hasNext();
     }
 
@@ -188,9 +215,10 @@ public final class ReplicationSender {
                         .filter(RoundTransfer::isReplicated)
                         .filter(target::canStore)
                         .isPresent());
-        // During a full copy, the former base says nothing about what this target has.
+        // During a full copy, the former base says nothing about what this target has, and the target has granted no
+        // lease.
         ReplicationState sending = session.getIncoming().getBaseId() == 0 && own.hasBase()
-                ? replication.set(own.toBuilder().clearBase().build())
+                ? replication.set(own.toBuilder().clearBase().clearLease().build())
                 : own;
         if (session.getRole() == SiteRole.SITE_ROLE_RESYNCING) {
             return SendResult.TARGET_RESYNCING;

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.VolumeRestore;
 import io.moorage.backup.replication.ReplicationSender;
+import io.moorage.backup.replication.ReplicationSender.SendPolicy;
 import io.moorage.backup.replication.StandbyConnection;
 import io.moorage.backup.replication.StandbyTarget;
 import io.moorage.backup.repository.Repository;
@@ -244,9 +245,10 @@ class ClusterKeyFormsTest {
                         S3Fixture.alice().secret()));
         StandbyTarget earlierRelease = new StandbyTarget((request, body) ->
                 site.call(request, body).toBuilder().clearKnowsKeyNames().build());
-        assertThatThrownBy(() -> new ReplicationSender(S3Fixture.client(), volume.volume()).send(earlierRelease, false))
+        assertThatThrownBy(() -> new ReplicationSender(S3Fixture.client(), volume.volume())
+                        .send(earlierRelease, SendPolicy.DEFAULT))
                 .hasMessageContaining("upgrade that site");
-        new ReplicationSender(S3Fixture.client(), volume.volume()).send(new StandbyTarget(site), false);
+        new ReplicationSender(S3Fixture.client(), volume.volume()).send(new StandbyTarget(site), SendPolicy.DEFAULT);
 
         for (VolumeStore copy : List.of(restored, standby)) {
             for (String key : objects.keySet()) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.common.io.CountingInputStream;
 import io.moorage.backup.replication.BucketMirror;
 import io.moorage.backup.replication.ReplicationSender;
+import io.moorage.backup.replication.ReplicationSender.SendPolicy;
 import io.moorage.backup.replication.ReplicationSender.SendResult;
 import io.moorage.backup.replication.StandbyConnection;
 import io.moorage.backup.replication.StandbyTarget;
@@ -140,6 +141,56 @@ class SecondSiteTest {
     }
 
     @Test
+    void primaryFencesItselfWhenItsWriteLeaseEnds() throws Exception {
+        SendPolicy anHour = new SendPolicy(false, 3_600_000);
+        sender(a).send(link(b), anHour);
+        assertThat(state(a).hasLease())
+                .as("the first copy may take longer than any lease")
+                .isFalse();
+
+        losesAnswer = StandbyRequest::hasCommit;
+        assertThatThrownBy(() -> sender(a).send(link(b), anHour)).hasMessageContaining("lost");
+        assertThat(state(a).getLease()).isEqualTo(state(b).getLease());
+        put(a, "within the lease", 1);
+
+        assertThatThrownBy(() -> sender(a).send(link(b), new SendPolicy(false, 1)))
+                .hasMessageContaining("lost");
+        assertThat(state(b).getLease().getDurationMs()).isEqualTo(1);
+        assertReadOnly(a);
+        assertThat(http("PUT", "/storage/volumes/" + name(a) + "/files/x", "x")).contains("maxLag");
+
+        losesRequest = StandbyRequest::hasCommit;
+        assertThatThrownBy(() -> sender(a).send(link(b), anHour)).hasMessageContaining("lost");
+        assertReadOnly(a);
+
+        losesRequest = request -> false;
+        losesAnswer = request -> false;
+        sender(a).send(link(b), anHour);
+        put(a, "renewed", 1);
+        sync(a, b);
+        assertThat(List.of(state(a), state(b))).noneMatch(ReplicationState::hasLease);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void writeLeasesDoNotOutliveTheirEpoch(boolean isForced) throws Exception {
+        SendPolicy anHour = new SendPolicy(false, 3_600_000);
+        sync(a, b);
+        sender(a).send(link(b), anHour);
+        assertThat(List.of(state(a), state(b))).allMatch(ReplicationState::hasLease);
+        if (isForced) {
+            promote(b, "", 2);
+            sender(a).send(link(b), anHour);
+        } else {
+            demote(a);
+            sender(a).send(link(b), anHour);
+            promote(b, state(a).getDemotionToken(), 0);
+        }
+        put(b, "promoted", 1);
+        assertThat(List.of(state(a), state(b))).noneMatch(ReplicationState::hasLease);
+    }
+
+    @Test
     void keyThatKeepsFailingDoesNotRepeatOthers() throws Exception {
         put(a, "poison", 1);
         put(a, "quiet", 1);
@@ -246,7 +297,7 @@ class SecondSiteTest {
         demote(recreated);
         sync(b, recreated);
         b.deleteTree("", 10, CALL);
-        sender(b).send(link(recreated), true);
+        sender(b).send(link(recreated), new SendPolicy(true, 0));
         assertThat(contents(recreated)).isEmpty();
     }
 
@@ -274,7 +325,7 @@ class SecondSiteTest {
             }
             return connection(b).call(request, new ByteArrayInputStream(bytes));
         });
-        assertThatThrownBy(() -> sender(a).send(damaging, false)).hasMessageContaining("checksum");
+        assertThatThrownBy(() -> sender(a).send(damaging, SendPolicy.DEFAULT)).hasMessageContaining("checksum");
         assertThat(b.stat("kept", CALL)).isEmpty();
     }
 
@@ -309,23 +360,23 @@ class SecondSiteTest {
         TargetLocation location = new TargetLocation(
                 "s3://" + name(bucket), Optional.of(S3Fixture.endpoint().toString()), Optional.empty(), credentials());
         try (BucketMirror mirror = new BucketMirror(location.openS3(), name(bucket))) {
-            assertThatThrownBy(() -> sender(a).send(mirror, false))
+            assertThatThrownBy(() -> sender(a).send(mirror, SendPolicy.DEFAULT))
                     .hasMessageContaining("did not come from this volume");
             bucket.delete("foreign", ALWAYS, CALL);
-            sender(a).send(mirror, false);
+            sender(a).send(mirror, SendPolicy.DEFAULT);
             assertThat(state(a).getBase().getSkippedEntries()).isEqualTo(2);
             assertThat(TestFiles.get(bucket, "large", CALL)).isEqualTo(TestFiles.content("large", LARGE));
             assertThat(contents(bucket).get("a page+")).contains("text/html", "no-store", "k=v", "ada");
 
             a.delete("large", ALWAYS, CALL);
             a.delete("sealed", ALWAYS, CALL);
-            sender(a).send(mirror, false);
+            sender(a).send(mirror, SendPolicy.DEFAULT);
             assertThat(state(a).getBase().getSkippedEntries()).isEqualTo(1);
             assertThat(bucket.stat("large", CALL)).isEmpty();
 
             a.replication().update(own -> own.toBuilder().clearBase().build());
             a.delete("a page+", ALWAYS, CALL);
-            sender(a).send(mirror, false);
+            sender(a).send(mirror, SendPolicy.DEFAULT);
             assertThat(contents(bucket)).containsOnlyKeys(".moorage-replication", "kept");
         }
     }
@@ -348,7 +399,7 @@ class SecondSiteTest {
                     admin,
                     s3.getBucketReplication(request -> request.bucket(name(a))).replicationConfiguration());
             assertThat(S3Fixture.resource(name(a)).get().getSpec().replicateTo())
-                    .isEqualTo(new ReplicateTo("west", "copy", false));
+                    .isEqualTo(new ReplicateTo("west", "copy", false, null));
             assertThatThrownBy(() -> configure(
                             admin,
                             wanted.copy(
@@ -380,7 +431,7 @@ class SecondSiteTest {
     }
 
     private SendResult send(VolumeStore from, VolumeStore to) throws Exception {
-        return sender(from).send(link(to), false);
+        return sender(from).send(link(to), SendPolicy.DEFAULT);
     }
 
     private StandbyTarget link(VolumeStore to) {

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  * </pre>
  *
  * <p>Invariants: the fence is 0 only in PRIMARY. A token is issued by a volume that is read-only, and fits one standby in one epoch. So
- * without force at most one site is writable. Only a volume that was declared a standby receives data, and never from an earlier epoch.
+ * without force at most one site is writable; with force, if {@link WriteLeases} are in use. Only a volume that was declared a standby receives data, and never from an earlier epoch.
  */
 public final class RoleChanges {
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -106,6 +106,7 @@ public final class RoleChanges {
         return next.setEpoch(own.getEpoch() + 1)
                 .clearIncoming()
                 .clearDemotionToken()
+                .clearLease()
                 .build();
     }
 
@@ -113,6 +114,7 @@ public final class RoleChanges {
     public static ReplicationState completeDemotion(ReplicationState own, long standbyId) {
         return withRole(own, SITE_ROLE_STANDBY)
                 .setHasOwnWrites(false)
+                .clearLease()
                 .setDemotionToken(token(own, standbyId))
                 .build();
     }
@@ -143,6 +145,7 @@ public final class RoleChanges {
         return withRole(own, role)
                 .setEpoch(peer.getEpoch())
                 .clearDemotionToken()
+                .clearLease()
                 .build();
     }
 
@@ -164,6 +167,9 @@ public final class RoleChanges {
                 .setIncoming(round);
         if (discardsWrites(next.build())) {
             next.setDivergedSnapshot("diverged-" + own.getRevision());
+        }
+        if (isFull || begin.getSender().getEpoch() != own.getEpoch()) {
+            next.clearLease();
         }
         if (!isFull) {
             next.setBase(findCheckpoint(own, round.getBaseId())

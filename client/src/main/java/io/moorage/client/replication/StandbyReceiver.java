@@ -120,7 +120,8 @@ final class StandbyReceiver {
         if (volume.getUsage().getHiddenEntries() > 0) {
             replication.deleteAll(VolumeReplication.UPLOADS, fenced);
         }
-        replication.set(next.setBase(round.getCheckpoint().toBuilder().clearVersion())
+        replication.set(WriteLeases.commit(
+                        next, round.getCheckpoint().toBuilder().clearVersion().build())
                 .clearIncoming()
                 .setFence(RoleChanges.newId())
                 .build());

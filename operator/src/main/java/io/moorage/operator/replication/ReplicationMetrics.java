@@ -39,6 +39,11 @@ final class ReplicationMetrics implements AutoCloseable {
                         () -> field(ReplicationStatus::checkpointTime)
                                 .map(time -> Instant.parse(time).getEpochSecond())),
                 gauge(
+                        "writable.until.seconds",
+                        "Unix time from which the primary refuses writes, unless a later checkpoint arrives",
+                        () -> field(ReplicationStatus::writableUntil)
+                                .map(time -> Instant.parse(time).getEpochSecond())),
+                gauge(
                         "healthy",
                         "1 if the condition Replicating is True, 0 if not",
                         () -> Optional.of(

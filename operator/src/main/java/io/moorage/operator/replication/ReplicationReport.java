@@ -3,6 +3,7 @@ package io.moorage.operator.replication;
 import com.google.common.base.Strings;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.client.replication.RoleChanges;
+import io.moorage.client.replication.WriteLeases;
 import io.moorage.crds.ReplicationStatusBuilder;
 import io.moorage.crds.SiteTypes.ReplicationStatus;
 import io.moorage.crds.SiteTypes.Site;
@@ -43,6 +44,9 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
         if (state.hasBase()) {
             replication.checkpointTime(
                     Instant.ofEpochMilli(state.getBase().getTimeMs()).toString());
+        }
+        if (state.hasLease()) {
+            replication.writableUntil(WriteLeases.end(state.getLease()).toString());
         }
         task.lag()
                 .filter(lag -> state.getHasOwnWrites())
@@ -89,6 +93,20 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
     }
 
     private Explanation explain(ReplicationState state, ReplicationTask task) {
+        if (state.getRole() == SiteRole.SITE_ROLE_PRIMARY
+                && state.hasLease()
+                && WriteLeases.end(state.getLease()).isBefore(Instant.now())) {
+            return new Explanation(
+                    "MaxLagExceeded",
+                    "the volume is read-only until the other site has caught up. If that site is lost and will not be promoted, remove spec.replicateTo.maxLag"
+                            + task.sendProblem()
+                                    .map(problem -> ". Cause: " + problem.message())
+                                    .orElse(""));
+        }
+        Optional<Explanation> objection = task.promotionGuard().objection(state, resource.getSpec());
+        if (objection.isPresent() && resource.getSpec().role() != VolumeRole.STANDBY) {
+            return objection.get();
+        }
         return switch (state.getRole()) {
             case SITE_ROLE_PRIMARY, SITE_ROLE_DEMOTING ->
                 task.sendProblem()

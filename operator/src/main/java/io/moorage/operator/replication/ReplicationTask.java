@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.moorage.backup.replication.BucketMirror;
 import io.moorage.backup.replication.ReplicationSender;
 import io.moorage.backup.replication.ReplicationSender.Backlog;
+import io.moorage.backup.replication.ReplicationSender.SendPolicy;
 import io.moorage.backup.replication.ReplicationSender.SendResult;
 import io.moorage.backup.replication.ReplicationTarget;
 import io.moorage.backup.replication.StandbyConnection;
@@ -22,6 +23,7 @@ import io.moorage.crds.SiteTypes.Site;
 import io.moorage.crds.SiteTypes.SiteType;
 import io.moorage.operator.backup.RepositoryAccess;
 import io.moorage.operator.common.Explanation;
+import io.moorage.operator.common.GoDuration;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.StandbyResponse;
@@ -81,6 +83,7 @@ final class ReplicationTask implements AutoCloseable {
     private final ScheduledExecutorService siteThreads;
     private final ReentrantLock sending;
     private final List<Future<?>> loops;
+    private final PromotionGuard promotionGuard = new PromotionGuard(System::nanoTime);
 
     private volatile Lag lag;
     private volatile Explanation sendProblem;
@@ -119,6 +122,10 @@ final class ReplicationTask implements AutoCloseable {
         return assignment;
     }
 
+    PromotionGuard promotionGuard() {
+        return promotionGuard;
+    }
+
     /** Whether an Error has ended one of the loops. */
     boolean hasDied() {
         return loops.stream().anyMatch(Future::isDone);
@@ -141,6 +148,7 @@ final class ReplicationTask implements AutoCloseable {
         try {
             long nowMs = System.currentTimeMillis();
             io.moorage.protocol.v1.Volume volume = replication.read();
+            promotionGuard.observe(volume.getReplication());
             replication.rollBack(volume);
             if (!volume.getReplication().getHasOwnWrites()) {
                 lag = null;
@@ -217,7 +225,12 @@ final class ReplicationTask implements AutoCloseable {
                                     .openS3(),
                             name);
         }
-        return sender.send(target, assignment.target.allowMassDeletion());
+        String maxLag = assignment.target.maxLag();
+        return sender.send(
+                target,
+                new SendPolicy(
+                        assignment.target.allowMassDeletion(),
+                        maxLag == null ? 0 : GoDuration.parse(maxLag).toMillis()));
     }
 
     /** Each round begins with greet(), so no data is sent if this check fails. */

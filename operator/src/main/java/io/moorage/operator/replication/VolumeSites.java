@@ -8,6 +8,7 @@ import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.replication.RoleChanges;
+import io.moorage.client.replication.WriteLeases;
 import io.moorage.crds.SiteTypes.Promotion;
 import io.moorage.crds.SiteTypes.Site;
 import io.moorage.crds.SiteTypes.VolumeRole;
@@ -24,6 +25,7 @@ import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ReplicationState;
+import io.moorage.protocol.v1.SiteRole;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -123,7 +125,8 @@ public final class VolumeSites implements AutoCloseable {
                         site,
                         CustomResources.isEncrypted(resource) && !CustomResources.allowsUnencryptedCopy(resource)));
         try {
-            ReplicationState state = client.store(volume).replication().update(own -> declare(own, spec));
+            ReplicationState state =
+                    client.store(volume).replication().update(own -> declare(own, spec, task.promotionGuard()));
             if (spec.replicateTo() == null && isPlain(state)) {
                 forget(resource);
                 return report.withoutReplication();
@@ -143,21 +146,27 @@ public final class VolumeSites implements AutoCloseable {
 
     /** Whether a volume is writable and pins no checkpoint. */
     private static boolean isPlain(ReplicationState state) {
-        return state.getFence() == 0 && !state.hasBase() && !state.hasPending();
+        return state.getFence() == 0 && !state.hasLease() && !state.hasBase() && !state.hasPending();
     }
 
-    private static ReplicationState declare(ReplicationState own, VolumeSpec spec) {
+    private static ReplicationState declare(ReplicationState own, VolumeSpec spec, PromotionGuard guard) {
         if (spec.role() == VolumeRole.STANDBY) {
             return RoleChanges.declareStandby(own);
         }
         if (spec.replicateTo() == null && own.getFence() == 0) {
-            return own.toBuilder().clearBase().clearPending().build();
+            return own.toBuilder().clearBase().clearPending().clearLease().build();
         }
         Optional<Promotion> promotion = Optional.ofNullable(spec.promotion());
-        return RoleChanges.declarePrimary(
+        ReplicationState next = RoleChanges.declarePrimary(
                 own,
                 promotion.map(Promotion::token).orElse(""),
-                promotion.map(Promotion::forceEpoch).orElse(0L));
+                promotion
+                        .filter(asked -> guard.objection(own, spec).isEmpty())
+                        .map(Promotion::forceEpoch)
+                        .orElse(0L));
+        boolean needsNoLease = next.getRole() == SiteRole.SITE_ROLE_PRIMARY
+                && (spec.replicateTo() == null || spec.replicateTo().maxLag() == null);
+        return needsNoLease ? WriteLeases.abandon(next) : next;
     }
 
     private ReplicationTask ensureTask(Volume resource, ReplicationTask.Assignment assignment) {

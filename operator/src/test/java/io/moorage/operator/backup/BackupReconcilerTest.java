@@ -40,6 +40,7 @@ import io.moorage.operator.volume.VolumeCatalogs;
 import io.moorage.operator.volume.VolumeReconciler;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.WriteLease;
 import io.moorage.testkit.DocumentedMetrics;
 import io.moorage.testkit.InProcessCluster;
 import io.moorage.testkit.TestControlPlane;
@@ -232,7 +233,11 @@ class BackupReconcilerTest {
                 .hasMessageContaining("read-only");
 
         patchPhotos("{'role':'Primary'}", "False PromotionRefused");
-        patchPhotos("{'promotion':{'forceEpoch':1}}", "False SiteNotFound");
+        patchPhotos("{'promotion':{'forceEpoch':1},'replicateTo':{'maxLag':'1h'}}", "False PromotionRefused");
+        await().atMost(PATIENCE)
+                .until(() -> kubernetes.get(Volume.class, "photos").getStatus().conditions().stream()
+                        .anyMatch(condition -> condition.getMessage().contains("otherSiteIsStopped")));
+        patchPhotos("{'promotion':{'otherSiteIsStopped':true}}", "False SiteNotFound");
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(kubernetes.metrics().scrape())
                         .containsPattern("moorage_replication_lag_bytes\\{.*} 10.0"));
@@ -240,6 +245,14 @@ class BackupReconcilerTest {
                 .containsAll(DocumentedMetrics.of("operator").stream()
                         .filter(name -> name.startsWith("moorage_replication_"))
                         .toList());
+
+        photos.replication()
+                .update(own -> own.toBuilder()
+                        .setLease(WriteLease.newBuilder().setDurationMs(1))
+                        .build());
+        patchPhotos("{'promotion':null}", "False MaxLagExceeded");
+        patchPhotos("{'replicateTo':{'maxLag':null}}", "False SiteNotFound");
+        TestFiles.put(photos, "b", new byte[1], CallOptions.DEFAULT);
     }
 
     private void patchPhotos(String spec, String replicating) {

@@ -307,7 +307,7 @@ final class ApplyContext {
 
     private VolumeState volume(Command command) {
         VolumeState volume = volumes.require(command.getVolumeId());
-        ReplicationOperations.checkFence(volume, command);
+        ReplicationOperations.checkFence(this, volume, command);
         return volume;
     }
 

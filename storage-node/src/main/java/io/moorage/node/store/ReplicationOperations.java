@@ -10,6 +10,7 @@ import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.SiteCheckpoint;
 import io.moorage.protocol.v1.SiteRole;
 import io.moorage.protocol.v1.Volume;
+import io.moorage.protocol.v1.WriteLease;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -17,14 +18,14 @@ import java.util.stream.Stream;
 
 /**
  * Fences a former primary and a standby against writes. This is the store's part in the replication between two sites: it keeps a volume's
- * {@link ReplicationState}, pins its checkpoints, and enforces its fencing token. The token is checked when a command is applied. So a
+ * {@link ReplicationState}, pins its checkpoints, and enforces its fencing token and write lease. Both are checked when a command is applied. So a
  * write is either before a demotion in the log, and in the last checkpoint, or it is refused, whichever API it came from.
  */
 final class ReplicationOperations {
     private ReplicationOperations() {}
 
-    /** @throws Refusal READ_ONLY if the command is a write and lacks the volume's fencing token */
-    static void checkFence(VolumeState volume, Command command) {
+    /** @throws Refusal READ_ONLY if the command is a write and lacks the volume's fencing token, or comes after its write lease */
+    static void checkFence(ApplyContext context, VolumeState volume, Command command) {
         if (command.getFence() != volume.replication.getFence() && isWrite(command)) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_READ_ONLY,
@@ -33,6 +34,22 @@ final class ReplicationOperations {
                                     ? "is read-only, because this site is not its primary; write to the other site, or promote this one"
                                     : "has changed its role or begun another round of replication; read its state again"));
         }
+        if (command.getFence() == 0
+                && volume.replication.hasLease()
+                && context.format() >= 9
+                && hasEnded(context, volume.replication.getLease())
+                && isWrite(command)) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_READ_ONLY,
+                    "volume '" + volume.spec.getName()
+                            + "' is read-only, because its second site is more than replicateTo.maxLag behind and may have been"
+                            + " promoted; the condition Replicating of the Volume says what to do");
+        }
+    }
+
+    private static boolean hasEnded(ApplyContext context, WriteLease lease) {
+        return Math.max(context.timeMs - lease.getStartTimeMs(), context.leaseMs - lease.getStartLeaseMs())
+                >= lease.getDurationMs();
     }
 
     /** Has no default case, so that a new command cannot bypass the fence unnoticed. */
@@ -104,6 +121,9 @@ final class ReplicationOperations {
     private static void complete(ApplyContext context, VolumeState volume, SiteCheckpoint.Builder checkpoint) {
         if (checkpoint.getVersion() == 0) {
             checkpoint.setVersion(context.version).setEntries(volume.entries);
+            if (checkpoint.hasLease() && context.format() >= 9) {
+                checkpoint.getLeaseBuilder().setStartTimeMs(context.timeMs).setStartLeaseMs(context.leaseMs);
+            }
         }
         if (checkpoint.getTimeMs() == 0) {
             checkpoint.setTimeMs(context.timeMs);

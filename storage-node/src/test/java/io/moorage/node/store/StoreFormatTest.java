@@ -50,7 +50,8 @@ class StoreFormatTest {
         "5, -2819302791031078079",
         "6, -5677440147430918168",
         "7, -477482939915495751",
-        "8, 2832315470417473992"
+        "8, 2832315470417473992",
+        "9, -6703258250786125331"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;

@@ -29,6 +29,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -246,12 +247,12 @@ public final class BucketSettings {
     public void putReplication(S3Exchange exchange, Bucket bucket) throws IOException {
         checkMayUseSites(exchange);
         ReplicateTo target = ReplicationDocument.read(body(exchange));
-        change(
-                bucket,
-                spec -> spec.replicateTo(new ReplicateTo(
-                        target.site(),
-                        target.volume(),
-                        spec.replicateTo() != null && spec.replicateTo().allowMassDeletion())));
+        change(bucket, spec -> {
+            // S3's document lacks the other fields.
+            ReplicateTo former = Objects.requireNonNullElse(spec.replicateTo(), target);
+            spec.replicateTo(
+                    new ReplicateTo(target.site(), target.volume(), former.allowMassDeletion(), former.maxLag()));
+        });
         exchange.respond(200);
     }
 

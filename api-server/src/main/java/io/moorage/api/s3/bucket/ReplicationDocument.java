@@ -48,6 +48,7 @@ final class ReplicationDocument {
         return new ReplicateTo(
                 nameIn("Role", role, ROLE, "arn:aws:iam:::role/SITE, with a site of the StorageCluster"),
                 nameIn("Bucket", bucket, BUCKET, "arn:aws:s3:::NAME"),
+                null,
                 null);
     }
 
