@@ -19,10 +19,17 @@ import io.moorage.protocol.v1.Volume;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /** Answers questions about the earlier states of one volume. Valid until its {@link StoreView} is closed. Not thread-safe. */
 public final class HistoryReader {
     private static final int MAX_COMPARED_KEYS = 20_000;
+
+    /** A little more than a feed keeps by default. */
+    private static final int MAX_READ_CHANGES = 110_000;
+
+    /** Reading this many changes from the feed takes about as long as comparing one key. */
+    private static final int CHANGES_PER_COMPARISON = 4;
 
     /** Records and extents that {@link #exclusiveSpace} reads. */
     private static final int MAX_MEASURED = 500_000;
@@ -50,13 +57,33 @@ public final class HistoryReader {
         StoreView.checkListing("", query.getLimit());
         StateComparison comparison = new StateComparison(
                 reader, volume.getId(), retained, state(query.getFromVersion()), state(query.getToVersion()));
-        StateComparison.Page page = comparison.page(
-                query.getPath(),
-                query.getStartAfter(),
-                new PageLimits(query.getLimit(), EntryCursor.MAX_PAGE_BYTES, MAX_COMPARED_KEYS));
+        StateComparison.Page page = cheaperPage(comparison, query);
         DifferencePage.Builder result = DifferencePage.newBuilder().setNextStartAfter(page.next());
         page.keys().forEach(each -> result.addDifferences(describe(each)));
         return result.build();
+    }
+
+    /** Compares a sample of the keys in HISTORY. If few of them differ, tries the change feed for as long as that is cheaper. */
+    private StateComparison.Page cheaperPage(StateComparison comparison, DifferenceQuery query) {
+        String path = query.getPath();
+        String after = query.getStartAfter();
+        int limit = query.getLimit();
+        int sampled = limit / 10 + 1;
+        StateComparison.Page sample = comparison.page(path, after, pageLimits(limit, sampled));
+        if (sample.next().isEmpty()) {
+            return sample;
+        }
+        Optional<StateComparison.Page> fromFeed = Optional.empty();
+        if (sample.keys().size() * CHANGES_PER_COMPARISON < sampled) {
+            int comparisons = limit * sampled / (sample.keys().size() + 1);
+            int maxChanges = Math.min(MAX_READ_CHANGES, comparisons * CHANGES_PER_COMPARISON);
+            fromFeed = comparison.pageFromFeed(volume.getFeed(), maxChanges, path, after, pageLimits(limit, 2 * limit));
+        }
+        return fromFeed.orElseGet(() -> comparison.page(path, after, pageLimits(limit, MAX_COMPARED_KEYS)));
+    }
+
+    private static PageLimits pageLimits(int keys, int comparedKeys) {
+        return new PageLimits(keys, EntryCursor.MAX_PAGE_BYTES, comparedKeys);
     }
 
     private long state(long version) {

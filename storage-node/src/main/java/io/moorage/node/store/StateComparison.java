@@ -5,17 +5,24 @@ import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.protocol.ExtentForms;
+import io.moorage.protocol.v1.Change;
+import io.moorage.protocol.v1.ChangeFeed;
 import io.moorage.protocol.v1.Entry;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /**
  * Finds the keys that differ between two retained states of a volume, in key order.
  *
  * <p>Only keys with a record in HISTORY can differ. If either state has an entry that is no longer current, HISTORY keeps that entry.
  * Otherwise the older state lacks the key and the newer one has the current entry; HISTORY then has an <em>addition record</em>.
- * So the comparison never reads keys that have not changed since the oldest retained state.
+ * So the comparison never reads keys that have not changed since the oldest retained state. If that state is much older than the
+ * two, most of these keys are the same in both, and the change feed is the cheaper source of keys.
  *
  * <p>Pins from before store format 5 have no addition records. Comparing with one of them also reads all current entries.
  */
@@ -60,34 +67,75 @@ final class StateComparison {
     }
 
     /**
-     * Compares the next keys. Hidden keys are left out.
+     * Compares the next keys that HISTORY names. Hidden keys are left out.
      *
      * @param path a file, a directory that ends with "/", or "" for the whole volume
      * @throws Refusal INVALID_ARGUMENT
      */
     Page page(String path, String startAfter, PageLimits limits) {
+        Keys.Range range = range(path, startAfter);
+        if (Arrays.compareUnsigned(range.from(), range.to()) >= 0) {
+            return new Page(List.of(), "");
+        }
+        try (Cursor history = reader.range(Family.HISTORY, range.from(), range.to());
+                Cursor current = hasAdditionRecords ? null : reader.range(Family.HEAD, range.from(), range.to())) {
+            return compare(() -> nextKey(history, current), history, current, limits);
+        }
+    }
+
+    /**
+     * Like {@link #page}, with the keys that the change feed names. The feed is in the order of versions, so each page reads all changes
+     * between the two states. The range after {@code startAfter} must not be empty.
+     *
+     * @return empty if the feed lacks some of these changes, or has more than {@code maxChanges} of them
+     */
+    Optional<Page> pageFromFeed(ChangeFeed feed, int maxChanges, String path, String startAfter, PageLimits limits) {
+        if (Math.min(from, to) < feed.getHorizon()) {
+            return Optional.empty();
+        }
+        Keys.Range range = range(path, startAfter);
+        NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
+        byte[] first = Keys.change(volume, Math.min(from, to), ChangesPage.WHOLE_VERSION);
+        byte[] end = Keys.change(volume, Math.max(from, to), ChangesPage.WHOLE_VERSION);
+        try (Cursor changes = reader.range(Family.CHANGES, first, end)) {
+            for (int read = 0; changes.valid(); changes.next()) {
+                if (read++ == maxChanges) {
+                    return Optional.empty();
+                }
+                byte[] key = Invariant.parse("a change", Change.parser(), changes.value())
+                        .getKeyBytes()
+                        .toByteArray();
+                // One key more than is compared shows that there is a next page.
+                if (range.contains(Family.HEAD, Keys.entry(volume, key))
+                        && keys.add(key)
+                        && keys.size() > limits.comparedKeys + 1) {
+                    keys.pollLast();
+                }
+            }
+        }
+        try (Cursor history = reader.range(Family.HISTORY, range.from(), range.to())) {
+            return Optional.of(compare(keys::pollFirst, history, null, limits));
+        }
+    }
+
+    /** Returns the records in HEAD that are below a path and after a key. */
+    private Keys.Range range(String path, String startAfter) {
         byte[] pathKey = KeyRules.prefix("path", path);
         byte[] first = path.isEmpty() ? Keys.visibleFrom(volume) : Keys.entry(volume, pathKey);
         byte[] end = path.isEmpty() || path.endsWith("/")
                 ? Keys.after(Keys.entry(volume, pathKey))
                 : Keys.afterKey(volume, pathKey);
         byte[] resumed = Keys.afterKey(volume, KeyRules.prefix("start_after", startAfter));
-        byte[] begin = Arrays.compareUnsigned(resumed, first) > 0 ? resumed : first;
-        if (Arrays.compareUnsigned(begin, end) >= 0) {
-            return new Page(List.of(), "");
-        }
-        try (Cursor history = reader.range(Family.HISTORY, begin, end);
-                Cursor current = hasAdditionRecords ? null : reader.range(Family.HEAD, begin, end)) {
-            return page(history, current, limits);
-        }
+        return new Keys.Range(Family.HEAD, Arrays.compareUnsigned(resumed, first) > 0 ? resumed : first, end);
     }
 
-    private Page page(Cursor history, Cursor current, PageLimits limits) {
+    /** @param keys supplies ascending keys, and then null. The cursors are moved past each of them */
+    private Page compare(Supplier<byte[]> keys, Cursor history, Cursor current, PageLimits limits) {
         List<DifferingKey> found = new ArrayList<>();
         long bytes = 0;
         int compared = 0;
         byte[] last = null;
-        for (byte[] key = nextKey(history, current); key != null; key = nextKey(history, current)) {
+        for (byte[] key = keys.get(); key != null; key = keys.get()) {
             if (compared++ == limits.comparedKeys) {
                 return new Page(found, Keys.text(last));
             }

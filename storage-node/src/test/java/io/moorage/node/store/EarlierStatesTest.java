@@ -15,6 +15,8 @@ import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.Delete;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Difference;
+import io.moorage.protocol.v1.DifferencePage;
+import io.moorage.protocol.v1.DifferenceQuery;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.GrantLease;
 import io.moorage.protocol.v1.KvOperation;
@@ -28,6 +30,7 @@ import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -102,6 +105,30 @@ class EarlierStatesTest {
         volume.apply(put("z", "1"));
         // A step of one key compares at most ten.
         assertThat(volume.restore(snapshot, 1).getRestore().getRemoved()).isOne();
+    }
+
+    /** An older snapshot keeps all 30,000 keys in HISTORY, of which a page compares at most 20,000. */
+    @Test
+    void differenceSkipsWhatOnlyOlderSnapshotsKeepWhileTheFeedHasItsChanges() {
+        volume.snapshot("old");
+        volume.putAll(30_000, i -> "k" + i);
+        long snapshot = volume.snapshot("new");
+        List<String> changed = List.of("k5", "k7-added", "k9999");
+        changed.forEach(key -> volume.apply(put(key, "1")));
+        DifferenceQuery query = DifferenceQuery.newBuilder()
+                .setFromVersion(snapshot)
+                .setLimit(1000)
+                .build();
+        DifferencePage page = view().history(ID).difference(query);
+        assertThat(page.getDifferencesList()).extracting(Difference::getKey).isEqualTo(changed);
+        assertThat(page.getNextStartAfter()).isEmpty();
+
+        volume.configure(
+                VolumeSpec.newBuilder().setChanges(ChangeRetention.newBuilder().setOff(true)));
+        assertThat(view().history(ID).difference(query).getNextStartAfter()).isNotEmpty();
+        assertThat(GroupStoreProperties.difference(view(), ID, snapshot, 0, ""))
+                .extracting(Difference::getKey)
+                .isEqualTo(changed);
     }
 
     @Test
