@@ -26,6 +26,8 @@
   <logger name="io.fabric8.kubernetes.client.dsl.internal.VersionUsageUtils" level="ERROR"/>
   <!-- Warns for every request that the JDK sets Content-Length itself. -->
   <logger name="com.azure.core.http.jdk.httpclient" level="ERROR"/>
+  <!-- Logs every refusal that it throws, also the expected ones under a retention policy. -->
+  <logger name="com.azure.storage.blob.specialized.BlobClientBase" level="OFF"/>
   <root level="INFO">
     <appender-ref ref="FILE"/>
   </root>

@@ -6,6 +6,7 @@ import io.moorage.backup.repository.PackMaintenance;
 import io.moorage.backup.repository.PackMaintenance.Rotation;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.RepositoryException;
+import io.moorage.backup.repository.RetainedException;
 import io.moorage.backup.repository.StoredBackup;
 import java.io.IOException;
 import java.time.Instant;
@@ -75,6 +76,25 @@ public final class Maintenance {
                 + (damagedPacks == 0 ? "" : "; replaced " + damagedPacks + " damaged packs without loss")
                 + lockDays.map(days -> "; extended the object locks of " + days + " days")
                         .orElse("; found no object lock");
+    }
+
+    /**
+     * Does the daily work on a target that refuses deletions: extends object locks and verifies. A shared lock is enough.
+     *
+     * @param refusal why the exclusive lock was not taken
+     * @return a description of what was not done, and of the damage if there is any
+     */
+    public String runWithoutDeleting(RetainedException refusal, Instant previous, Instant now, int verifyDays)
+            throws IOException {
+        Rotation rotation = rotation(previous, now);
+        String notDone = "Expired backups are not deleted: " + refusal.getMessage();
+        try {
+            packs.extendObjectLocks(now, rotation);
+        } catch (IOException e) {
+            notDone += ". Object locks were not extended: " + e.getMessage();
+        }
+        packs.verify(pack -> rotation.isDue(pack, verifyDays));
+        return findDamage(repository.backups(), name -> {}).orElse("the backups are complete") + ". " + notDone;
     }
 
     /** Does only the first step of {@link #run}, which needs no lock of the repository. */

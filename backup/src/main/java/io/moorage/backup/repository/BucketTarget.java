@@ -152,6 +152,7 @@ final class BucketTarget implements Target {
 
     @Override
     public Optional<ObjectLock> objectLock() throws IOException {
+        // The S3 API does not show Google's retention policy.
         return isGoogle
                 ? Optional.empty()
                 : call("read the object lock configuration", this::defaultRetention)
@@ -217,6 +218,12 @@ final class BucketTarget implements Target {
     }
 
     private IOException failure(String what, SdkException e) {
+        if (isGoogle
+                && e instanceof S3Exception refusal
+                && refusal.awsErrorDetails() != null
+                && GoogleTarget.isRetention(refusal.awsErrorDetails().errorCode())) {
+            return GoogleTarget.retained(what, this, e);
+        }
         return new IOException("cannot " + what + " in " + this + ": " + e.getMessage(), e);
     }
 

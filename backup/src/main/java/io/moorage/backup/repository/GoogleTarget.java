@@ -7,34 +7,47 @@ import com.google.api.client.http.HttpRequest;
 import com.google.api.client.http.HttpResponseException;
 import com.google.api.client.http.javanet.NetHttpTransport;
 import com.google.api.client.json.gson.GsonFactory;
+import com.google.api.client.util.DateTime;
 import com.google.api.client.util.ExponentialBackOff;
 import com.google.api.services.storage.Storage;
 import com.google.api.services.storage.StorageScopes;
+import com.google.api.services.storage.model.Bucket;
 import com.google.api.services.storage.model.Objects;
 import com.google.api.services.storage.model.StorageObject;
 import com.google.auth.http.HttpCredentialsAdapter;
 import com.google.auth.oauth2.GoogleCredentials;
 import com.google.auth.oauth2.ServiceAccountCredentials;
+import com.google.common.math.LongMath;
 import com.google.common.primitives.Ints;
 import io.moorage.backup.repository.TargetLocation.Credential;
 import io.moorage.protocol.Crc32c;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.math.RoundingMode;
 import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 
 /** A repository in a bucket of Google Cloud Storage, by its JSON API. */
 final class GoogleTarget implements Target {
     private static final int RETRIES = 3;
     private static final int READ_TIMEOUT_MS = 60_000;
+    /** The documented reasons of the JSON and XML APIs. The JSON API also refuses with the reason "forbidden" and these words. */
+    private static final Pattern RETENTION = Pattern.compile(
+            "retentionPolicyNotMet|objectUnderActiveHold|is subject to bucket|is under active",
+            Pattern.CASE_INSENSITIVE);
 
+    private final Function<String, Storage> clientWithScope;
     private final Storage.Objects objects;
     private final String url;
     private final String bucket;
@@ -48,8 +61,14 @@ final class GoogleTarget implements Target {
         this.prefix = prefix;
         SSLContext tls = SSLContext.getInstance("TLS");
         tls.init(null, location.trustManagers().orElse(null), null);
-        HttpCredentialsAdapter credentials =
-                new HttpCredentialsAdapter(credentials(location).createScoped(StorageScopes.DEVSTORAGE_READ_WRITE));
+        GoogleCredentials credentials = credentials(location);
+        this.clientWithScope =
+                scope -> client(location, tls, new HttpCredentialsAdapter(credentials.createScoped(scope)));
+        this.objects =
+                clientWithScope.apply(StorageScopes.DEVSTORAGE_READ_WRITE).objects();
+    }
+
+    private static Storage client(TargetLocation location, SSLContext tls, HttpCredentialsAdapter credentials) {
         Storage.Builder storage = new Storage.Builder(
                         new NetHttpTransport.Builder()
                                 .setSslSocketFactory(tls.getSocketFactory())
@@ -61,7 +80,7 @@ final class GoogleTarget implements Target {
         location.endpoint()
                 .or(() -> Optional.ofNullable(System.getenv("STORAGE_EMULATOR_HOST")))
                 .ifPresent(storage::setRootUrl);
-        this.objects = storage.build().objects();
+        return storage.build();
     }
 
     private static GoogleCredentials credentials(TargetLocation location) throws RepositoryException {
@@ -178,12 +197,122 @@ final class GoogleTarget implements Target {
         return paths;
     }
 
+    @Override
+    public Optional<ObjectLock> objectLock() throws IOException {
+        Bucket settings;
+        try {
+            settings = clientWithScope
+                    .apply(StorageScopes.DEVSTORAGE_READ_WRITE)
+                    .buckets()
+                    .get(bucket)
+                    .setFields("retentionPolicy,objectRetention")
+                    .execute();
+        } catch (IOException e) {
+            if (status(e) != HttpURLConnection.HTTP_FORBIDDEN) {
+                throw failure("read the retention policy", e);
+            }
+            // roles/storage.objectUser cannot read the bucket. But a policy shows in every object, also in older ones.
+            if (retentionOf(RepositoryFiles.CONFIG).getRetentionExpirationTime() == null) {
+                return Optional.empty();
+            }
+            throw forbidden("read the retention policy", e);
+        }
+        if (settings.getRetentionPolicy() == null) {
+            return Optional.empty();
+        }
+        if (settings.getObjectRetention() == null
+                || !"Enabled".equals(settings.getObjectRetention().getMode())) {
+            throw new IOException(
+                    "the retention policy of " + this + " protects only new files, and cannot be extended;"
+                            + " enable object retention for the bucket in the Google Cloud console");
+        }
+        return Optional.of(new RetentionLock(settings.getRetentionPolicy()));
+    }
+
+    private StorageObject retentionOf(String name) throws IOException {
+        try {
+            return objects.get(bucket, prefix + name)
+                    .setFields("retention,retentionExpirationTime")
+                    .execute();
+        } catch (IOException e) {
+            throw failure("read the retention of " + name, e);
+        }
+    }
+
+    /** Extends the bucket's retention policy by Object Retention Lock (cloud.google.com/storage/docs/object-lock). */
+    private final class RetentionLock implements ObjectLock {
+        private static final String LOCKED = "Locked";
+
+        private final Bucket.RetentionPolicy policy;
+        /** No narrower scope allows objects.patch. */
+        private final Storage.Objects patches =
+                clientWithScope.apply(StorageScopes.DEVSTORAGE_FULL_CONTROL).objects();
+
+        RetentionLock(Bucket.RetentionPolicy policy) {
+            this.policy = policy;
+        }
+
+        @Override
+        public int days() {
+            return (int) LongMath.divide(
+                    policy.getRetentionPeriod(), Duration.ofDays(1).toSeconds(), RoundingMode.UP);
+        }
+
+        @Override
+        public void extend(String name, Instant until) throws IOException {
+            StorageObject.Retention present = retentionOf(name).getRetention();
+            DateTime end = new DateTime(until.getEpochSecond() * 1000, 0);
+            if (present != null && present.getRetainUntilTime().getValue() >= end.getValue()) {
+                return;
+            }
+            boolean wasLocked = present != null && LOCKED.equals(present.getMode());
+            boolean locks = wasLocked || Boolean.TRUE.equals(policy.getIsLocked());
+            StorageObject change = new StorageObject()
+                    .setRetention(new StorageObject.Retention()
+                            .setMode(locks ? LOCKED : "Unlocked")
+                            .setRetainUntilTime(end));
+            try {
+                Storage.Objects.Patch patch =
+                        patches.patch(bucket, prefix + name, change).setFields("name");
+                if (present != null && locks && !wasLocked) {
+                    patch.setOverrideUnlockedRetention(true);
+                }
+                patch.execute();
+            } catch (IOException e) {
+                String action = "extend the retention of " + name;
+                throw status(e) == HttpURLConnection.HTTP_FORBIDDEN ? forbidden(action, e) : failure(action, e);
+            }
+        }
+    }
+
+    private IOException forbidden(String action, IOException e) {
+        return new IOException(
+                "cannot " + action + " in " + this + ", so older files are not protected: status 403; grant"
+                        + " roles/storage.objectAdmin and roles/storage.legacyBucketReader on the bucket",
+                e);
+    }
+
+    /** Whether the text of an error says that a retention or a hold protects the object. @param error may be null */
+    static boolean isRetention(String error) {
+        return error != null && RETENTION.matcher(error).find();
+    }
+
+    static RetainedException retained(String action, Target target, Exception refusal) {
+        return new RetainedException(
+                "cannot " + action + " in " + target + ": a retention policy or a hold forbids it; enable"
+                        + " Object Versioning for the bucket (gcloud storage buckets update --versioning), and use no holds",
+                refusal);
+    }
+
     /** Returns the HTTP status; 0 if there was no response. */
     private static int status(IOException e) {
         return e instanceof HttpResponseException refusal ? refusal.getStatusCode() : 0;
     }
 
     private IOException failure(String action, IOException e) {
+        if (status(e) == HttpURLConnection.HTTP_FORBIDDEN && isRetention(e.getMessage())) {
+            return retained(action, this, e);
+        }
         String why = status(e) == 0
                 ? e + "; check the endpoint"
                 : "status " + status(e) + "; check the bucket and the credentials";

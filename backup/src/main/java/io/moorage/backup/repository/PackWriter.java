@@ -78,7 +78,7 @@ final class PackWriter {
     private IndexedPack write(Pack pack) throws IOException {
         pack.finish(files.key());
         String name = RepositoryFiles.sha256(pack.content(), pack.length());
-        files.target().write(Pack.path(name), pack.content(), pack.length());
+        files.target().create(Pack.path(name), pack.content(), pack.length());
         index.put(name, pack.blobs());
         return new IndexedPack(name, pack.blobs());
     }

@@ -83,6 +83,7 @@ public final class Repository implements Closeable {
      *
      * @param password that the repository was created with, or that was added later
      * @throws LockedException if another process uses it in a way that forbids this access
+     * @throws RetainedException if the access is {@code MAINTAIN}, and the target refuses deletions
      * @throws RepositoryException if there is none, or it has another password
      */
     public static Repository open(TargetLocation location, String password, Access access) throws IOException {

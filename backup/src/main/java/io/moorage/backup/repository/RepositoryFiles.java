@@ -44,16 +44,25 @@ record RepositoryFiles(Target target, RepositoryKey key) {
                             : "the repository in " + target
                                     + " has lost its directory 'keys'; put it back, or use another URL");
         }
+        // A key that could not be withdrawn (see createKey) has the same password, but does not decrypt the config.
+        Optional<byte[]> config = names.size() > 1 ? target.read(CONFIG) : Optional.empty();
+        Optional<RepositoryKey> fallback = Optional.empty();
         for (String name : names) {
             Optional<byte[]> file = target.read("keys/" + name);
             Optional<RepositoryKey> key =
                     file.isEmpty() ? Optional.empty() : RepositoryKey.fromFile(file.get(), password);
-            if (key.isPresent()) {
+            if (key.isPresent()
+                    && (config.isEmpty()
+                            || key.get().decrypt(config.get(), 0, -1).isPresent())) {
                 return new RepositoryFiles(target, key.get());
             }
+            fallback = fallback.isPresent() ? fallback : key;
         }
-        throw new RepositoryException(
-                "the key does not open the repository in " + target + ": use the one with which it was created");
+        // The config is damaged, or the password is wrong.
+        return new RepositoryFiles(
+                target,
+                fallback.orElseThrow(() -> new RepositoryException("the key does not open the repository in " + target
+                        + ": use the one with which it was created")));
     }
 
     /** Opens a repository, creates it, or completes a creation that was interrupted. */

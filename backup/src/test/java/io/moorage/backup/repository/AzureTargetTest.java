@@ -124,6 +124,17 @@ class AzureTargetTest {
     }
 
     @Test
+    void plainContainerHasNoObjectLockAndKeepsNoProbe() throws IOException {
+        String token = container.generateSas(new BlobServiceSasSignatureValues(
+                OffsetDateTime.now().plusHours(1), BlobContainerSasPermission.parse("rwdl")));
+        assertThat(open("backups/probed", Credential.SAS_TOKEN, token).objectLock())
+                .isEmpty();
+        assertThat(open("backups/probed", Credential.ACCOUNT_KEY, KEY).objectLock())
+                .isEmpty();
+        assertThat(container.listBlobs()).noneMatch(blob -> blob.getName().startsWith("probed/"));
+    }
+
+    @Test
     void containerHoldsColdExtents() throws IOException {
         ColdObjectsTest.check(open("backups/cold", Credential.ACCOUNT_KEY, KEY));
     }

@@ -45,9 +45,16 @@ class GoogleTargetTest {
         } catch (IOException e) {
             Assumptions.abort("gcp-storage-emulator is not on the PATH");
         }
+        key = serviceAccountKey();
+        await().atMost(Duration.ofMinutes(1))
+                .ignoreExceptions()
+                .until(() -> location("backups").open().listPaths("none").isEmpty());
+    }
+
+    static String serviceAccountKey() throws GeneralSecurityException {
         KeyPairGenerator keys = KeyPairGenerator.getInstance("RSA");
         keys.initialize(2048);
-        key = JsonNodeFactory.instance
+        return JsonNodeFactory.instance
                 .objectNode()
                 .put("type", "service_account")
                 .put("client_id", "1")
@@ -61,9 +68,6 @@ class GoogleTargetTest {
                                                 .getPrivate()
                                                 .getEncoded()) + "\n-----END PRIVATE KEY-----\n")
                 .toString();
-        await().atMost(Duration.ofMinutes(1))
-                .ignoreExceptions()
-                .until(() -> location("backups").open().listPaths("none").isEmpty());
     }
 
     @AfterAll

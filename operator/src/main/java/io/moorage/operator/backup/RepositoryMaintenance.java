@@ -5,6 +5,7 @@ import io.moorage.backup.Maintenance;
 import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.repository.LockedException;
 import io.moorage.backup.repository.Repository;
+import io.moorage.backup.repository.RetainedException;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.crds.ScheduledBackup;
 import io.moorage.crds.ScheduledBackupStatusBuilder;
@@ -140,7 +141,16 @@ final class RepositoryMaintenance {
     private String run(ScheduledBackup schedule, Instant previous, Instant now) throws IOException {
         String namespace = schedule.getMetadata().getNamespace();
         ScheduledBackup.ScheduledBackupSpec spec = schedule.getSpec();
-        try (Repository repository = repositories.open(namespace, spec.repository(), Repository.Access.MAINTAIN)) {
+        Repository repository;
+        try {
+            repository = repositories.open(namespace, spec.repository(), Repository.Access.MAINTAIN);
+        } catch (RetainedException refusal) {
+            try (Repository shared = repositories.open(namespace, spec.repository(), Repository.Access.READ)) {
+                throw new IOException(
+                        new Maintenance(shared).runWithoutDeleting(refusal, previous, now, spec.verifyDays()), refusal);
+            }
+        }
+        try (repository) {
             List<StoredBackup> scheduled = tagged(
                     repository.backups(), SCHEDULE_TAG, schedule.getMetadata().getName());
             Set<StoredBackup> expired = new HashSet<>();

@@ -42,6 +42,7 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.testkit.DocumentedMetrics;
 import io.moorage.testkit.InProcessCluster;
+import io.moorage.testkit.RetainingAzureStore;
 import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
 import java.io.IOException;
@@ -272,18 +273,7 @@ class BackupReconcilerTest {
     void scheduleMakesBackupsAndDeletesOldOnes() throws Exception {
         VolumeStore photos = volume("photos", null);
         TestFiles.put(photos, "a", new byte[10], CallOptions.DEFAULT);
-        ScheduledBackup schedule = new ScheduledBackup();
-        schedule.setMetadata(new ObjectMetaBuilder()
-                .withName("nightly")
-                .withCreationTimestamp(Instant.now().toString())
-                .build());
-        schedule.setSpec(ScheduledBackupSpecBuilder.builder()
-                .schedule("0 3 * * *")
-                .keep(RetentionBuilder.builder().last(2).build())
-                .repository(repository("backup-key"))
-                .build());
-        kubernetes.create(schedule);
-        await().atMost(PATIENCE).until(() -> scheduled() != null && scheduled().nextScheduleTime() != null);
+        createSchedule(repository("backup-key"));
         for (int day = 1; day <= 3; day++) {
             Instant due = runNext();
             if (day > 1) {
@@ -327,6 +317,50 @@ class BackupReconcilerTest {
                 .untilAsserted(
                         () -> assertThat(scheduled().maintenanceFailure()).contains("object locks", "backup-key"));
         assertThat(scheduled().lastMaintenanceTime()).isEqualTo(maintained);
+    }
+
+    @Test
+    void scheduleContinuesOnATargetThatRefusesDeletionsAndNamesTheRemedy() throws Exception {
+        TestFiles.put(volume("photos", null), "a", new byte[10], CallOptions.DEFAULT);
+        kubernetes.create(new SecretBuilder()
+                .withNewMetadata()
+                .withName("azure")
+                .endMetadata()
+                .withData(Map.of("accountName", "YWNjb3VudA==", "accountKey", "YTJWNQ=="))
+                .build());
+        try (RetainingAzureStore container = new RetainingAzureStore()) {
+            container.hasVersions = false;
+            container.start();
+            createSchedule(BackupRepositoryBuilder.builder(repository("backup-key"))
+                    .url("azblob://backups")
+                    .endpoint(container.endpoint())
+                    .credentialsSecretRef(new Reference("azure"))
+                    .build());
+            runNext();
+            runNext();
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                touch();
+                assertThat(scheduled().maintenanceFailure())
+                        .contains("the backups are complete", "not deleted", "version-level immutability");
+            });
+            runNext();
+            assertThat(container.current("snapshots/")).hasSize(3);
+        }
+    }
+
+    private void createSchedule(BackupRepository repository) {
+        ScheduledBackup schedule = new ScheduledBackup();
+        schedule.setMetadata(new ObjectMetaBuilder()
+                .withName("nightly")
+                .withCreationTimestamp(Instant.now().toString())
+                .build());
+        schedule.setSpec(ScheduledBackupSpecBuilder.builder()
+                .schedule("0 3 * * *")
+                .keep(RetentionBuilder.builder().last(2).build())
+                .repository(repository)
+                .build());
+        kubernetes.create(schedule);
+        await().atMost(PATIENCE).until(() -> scheduled() != null && scheduled().nextScheduleTime() != null);
     }
 
     /** Sets the clock to the next time of the schedule, and waits for its backups. */
