@@ -5,6 +5,8 @@
       <pattern>%msg%n</pattern>
     </encoder>
   </appender>
+  <!-- Logs every refusal that it throws, also the expected ones under a retention policy. -->
+  <logger name="com.azure.storage.blob.specialized.BlobClientBase" level="OFF"/>
   <root level="ERROR">
     <appender-ref ref="CONSOLE"/>
   </root>
