@@ -175,8 +175,8 @@ say "east has all $found writes of west, and both sites are equal"
 for site in east west; do set_spec $site '{promotion: null, replicateTo: {maxLag: 30s}}'; done
 await shows west '.writableUntil != null'
 link cut
-await shows east '.writableUntil < (now | todate)'
-answers 409 east refused
+await answers 409 east until-read-only
+at east kubectl wait mvol/orders --for=jsonpath='{.status.conditions[?(@.type=="Replicating")].reason}'=MaxLagExceeded >/dev/null
 link up
 await answers 201 east resumed
 say "with maxLag, a cut link made east read-only, and healing it made east writable"

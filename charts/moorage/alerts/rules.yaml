@@ -233,10 +233,11 @@ groups:
             The copy of Volume {{ $labels.namespace }}/{{ $labels.volume }} at its second site is {{ $value | humanizeDuration }} old.
           description: Losing the primary now would lose all writes after the last checkpoint.
       - alert: MoorageWritesWillStop
-        # More than half of replicateTo.maxLag has passed since the latest checkpoint.
+        # At the latest scrape, more than half of replicateTo.maxLag had passed since the checkpoint.
         expr: >-
-          max by (namespace, volume) (moorage_replication_writable_until_seconds) - time()
-          < time() - max by (namespace, volume) (moorage_replication_checkpoint_seconds)
+          max by (namespace, volume) (timestamp(moorage_replication_checkpoint_seconds))
+          > max by (namespace, volume) (moorage_replication_checkpoint_seconds + moorage_replication_writable_until_seconds) / 2
+        for: 1m
         labels:
           severity: critical
         annotations:

@@ -30,7 +30,7 @@ import java.util.function.Function;
  * Finds the keys that may differ between two states of a volume, in key order and with bounded memory.
  *
  * <p>The change feed is tried first, because it costs only what changed between the two states. If it was trimmed, is switched off or
- * has too many keys, the states are compared, which costs all that changed since the volume's oldest snapshot. Both name every key that
+ * has too many keys, the states are compared, which can cost all that changed since the volume's oldest snapshot. Both name every key that
  * differs, so a round can begin with one and resume with the other. Thread-safe; the iterators are not.
  */
 final class ChangedKeys {

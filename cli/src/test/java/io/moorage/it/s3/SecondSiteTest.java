@@ -179,6 +179,9 @@ class SecondSiteTest {
         sender(a).send(link(b), anHour);
         assertThat(List.of(state(a), state(b))).allMatch(ReplicationState::hasLease);
         if (isForced) {
+            put(a, "committed unnoticed", 1);
+            losesAnswer = StandbyRequest::hasCommit;
+            assertThatThrownBy(() -> sender(a).send(link(b), anHour)).hasMessageContaining("lost");
             promote(b, "", 2);
             sender(a).send(link(b), anHour);
         } else {

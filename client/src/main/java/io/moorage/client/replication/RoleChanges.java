@@ -103,10 +103,10 @@ public final class RoleChanges {
         ReplicationState.Builder next = own.hasIncoming() && own.hasBase()
                 ? withRole(own, SITE_ROLE_PROMOTING)
                 : withRole(own, SITE_ROLE_PRIMARY);
-        return next.setEpoch(own.getEpoch() + 1)
+        return WriteLeases.clear(next)
+                .setEpoch(own.getEpoch() + 1)
                 .clearIncoming()
                 .clearDemotionToken()
-                .clearLease()
                 .build();
     }
 
@@ -142,10 +142,9 @@ public final class RoleChanges {
             case SITE_ROLE_DEMOTING -> SITE_ROLE_STANDBY;
             default -> own.getRole();
         };
-        return withRole(own, role)
+        return WriteLeases.clear(withRole(own, role))
                 .setEpoch(peer.getEpoch())
                 .clearDemotionToken()
-                .clearLease()
                 .build();
     }
 

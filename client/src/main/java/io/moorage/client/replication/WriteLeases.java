@@ -4,6 +4,7 @@ import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.SiteCheckpoint;
 import io.moorage.protocol.v1.WriteLease;
 import java.time.Instant;
+import java.util.Optional;
 
 /**
  * The rules of the write lease, by which a primary fences itself when it cannot reach its standby (Gray and Cheriton, "Leases", 1989).
@@ -33,6 +34,10 @@ public final class WriteLeases {
             return own;
         }
         WriteLease asked = own.getPending().getLease();
+        if (asked.getStartTimeMs() == 0) {
+            // The store is not upgraded yet, and would not enforce the lease.
+            return clear(own.toBuilder()).build();
+        }
         WriteLease held = own.hasLease() ? own.getLease() : asked;
         return own.toBuilder()
                 .setLease(held.toBuilder().setDurationMs(Math.min(held.getDurationMs(), asked.getDurationMs())))
@@ -45,17 +50,28 @@ public final class WriteLeases {
         return checkpoint.hasLease() ? own.setLease(checkpoint.getLease()) : own.clearLease();
     }
 
-    /** Lets a primary write without a lease. This breaks the invariant until the next commit, so only an administrator may ask for it. */
-    public static ReplicationState abandon(ReplicationState own) {
-        ReplicationState.Builder next = own.toBuilder().clearLease();
-        if (own.hasPending()) {
-            next.getPendingBuilder().clearLease();
-        }
-        return next.build();
+    /** Lets a primary write after the end of its lease, or takes that back. Only an administrator may ask for it. */
+    public static ReplicationState setWaived(ReplicationState own, boolean isWaived) {
+        return own.hasLease()
+                ? own.toBuilder()
+                        .setLease(own.getLease().toBuilder().setWaived(isWaived))
+                        .build()
+                : own;
     }
 
-    /** Returns the end of a lease by the primary's clock. */
-    public static Instant end(WriteLease lease) {
-        return Instant.ofEpochMilli(lease.getStartTimeMs() + lease.getDurationMs());
+    /** Drops the lease, and the one of the pending checkpoint, which a late answer to its commit would bring back. */
+    static ReplicationState.Builder clear(ReplicationState.Builder own) {
+        if (own.hasPending()) {
+            own.getPendingBuilder().clearLease();
+        }
+        return own.clearLease();
+    }
+
+    /** Returns the end of the lease by the primary's clock; empty if none is in force. */
+    public static Optional<Instant> end(ReplicationState own) {
+        WriteLease lease = own.getLease();
+        return own.hasLease() && !lease.getWaived()
+                ? Optional.of(Instant.ofEpochMilli(lease.getStartTimeMs() + lease.getDurationMs()))
+                : Optional.empty();
     }
 }

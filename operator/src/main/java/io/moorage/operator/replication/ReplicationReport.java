@@ -29,7 +29,7 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
             "Following", "the volume is a read-only copy; status.replication.checkpointTime says how recent");
     /** Reasons that are steps of a first copy or of a switch. */
     private static final Set<String> TRANSIENT =
-            Set.of("Connecting", "FirstCopy", "Demoting", "Demoted", "Resyncing", "Promoting");
+            Set.of("Connecting", "FirstCopy", "CatchingUp", "Demoting", "Demoted", "Resyncing", "Promoting");
 
     static boolean isProblem(Condition condition) {
         return condition.getStatus().equals("False") && !TRANSIENT.contains(condition.getReason());
@@ -45,9 +45,7 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
             replication.checkpointTime(
                     Instant.ofEpochMilli(state.getBase().getTimeMs()).toString());
         }
-        if (state.hasLease()) {
-            replication.writableUntil(WriteLeases.end(state.getLease()).toString());
-        }
+        WriteLeases.end(state).ifPresent(end -> replication.writableUntil(end.toString()));
         task.lag()
                 .filter(lag -> state.getHasOwnWrites())
                 .ifPresent(lag -> replication
@@ -94,8 +92,7 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
 
     private Explanation explain(ReplicationState state, ReplicationTask task) {
         if (state.getRole() == SiteRole.SITE_ROLE_PRIMARY
-                && state.hasLease()
-                && WriteLeases.end(state.getLease()).isBefore(Instant.now())) {
+                && WriteLeases.end(state).filter(Instant.now()::isAfter).isPresent()) {
             return new Explanation(
                     "MaxLagExceeded",
                     "the volume is read-only until the other site has caught up. If that site is lost and will not be promoted, remove spec.replicateTo.maxLag"
@@ -109,8 +106,7 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
         }
         return switch (state.getRole()) {
             case SITE_ROLE_PRIMARY, SITE_ROLE_DEMOTING ->
-                task.sendProblem()
-                        .orElseGet(() -> explainSender(state, task.assignment().site()));
+                task.sendProblem().orElseGet(() -> explainSender(state, task.assignment()));
             case SITE_ROLE_FENCED ->
                 new Explanation(
                         "Fenced",
@@ -123,7 +119,8 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
         };
     }
 
-    private static Explanation explainSender(ReplicationState state, Optional<Site> site) {
+    private static Explanation explainSender(ReplicationState state, ReplicationTask.Assignment assignment) {
+        Optional<Site> site = assignment.site();
         if (site.isEmpty()) {
             return new Explanation(
                     "SiteNotFound", "spec.replicateTo.site is not in spec.sites of the StorageCluster; add it there");
@@ -140,6 +137,11 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
                     "EntriesSkipped",
                     "the bucket lacks " + state.getBase().getSkippedEntries()
                             + " entries that are encrypted (SSE), or whose key or metadata S3 cannot store; all others are sent. Protect them by a backup or a site of type Moorage");
+        }
+        if (state.hasBase() && !state.hasLease() && assignment.target().maxLag() != null) {
+            return new Explanation(
+                    "CatchingUp",
+                    "spec.replicateTo.maxLag is not in force until the lag is below half of it, and all storage nodes are upgraded");
         }
         return state.hasBase()
                 ? SENDING

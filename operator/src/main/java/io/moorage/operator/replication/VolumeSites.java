@@ -25,7 +25,6 @@ import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ReplicationState;
-import io.moorage.protocol.v1.SiteRole;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -103,7 +102,7 @@ public final class VolumeSites implements AutoCloseable {
                     status,
                     new Explanation(
                             "ClusterPaused",
-                            "nothing is sent and no role changes until the StorageCluster is resumed"));
+                            "nothing is sent and no role changes until the StorageCluster is resumed. With spec.replicateTo.maxLag, writes stop at status.replication.writableUntil"));
         }
         MoorageClient client = clients.apply(cluster);
         VolumeRef volume = new VolumeRef(
@@ -164,9 +163,8 @@ public final class VolumeSites implements AutoCloseable {
                         .filter(asked -> guard.objection(own, spec).isEmpty())
                         .map(Promotion::forceEpoch)
                         .orElse(0L));
-        boolean needsNoLease = next.getRole() == SiteRole.SITE_ROLE_PRIMARY
-                && (spec.replicateTo() == null || spec.replicateTo().maxLag() == null);
-        return needsNoLease ? WriteLeases.abandon(next) : next;
+        boolean hasMaxLag = spec.replicateTo() != null && spec.replicateTo().maxLag() != null;
+        return RoleChanges.isSender(next) ? WriteLeases.setWaived(next, !hasMaxLag) : next;
     }
 
     private ReplicationTask ensureTask(Volume resource, ReplicationTask.Assignment assignment) {

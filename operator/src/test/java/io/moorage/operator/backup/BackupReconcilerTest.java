@@ -254,6 +254,7 @@ class BackupReconcilerTest {
         patchPhotos("{'promotion':null}", "False MaxLagExceeded");
         patchPhotos("{'replicateTo':{'maxLag':null}}", "False SiteNotFound");
         TestFiles.put(photos, "b", new byte[1], CallOptions.DEFAULT);
+        patchPhotos("{'replicateTo':{'maxLag':'1h'}}", "False MaxLagExceeded");
     }
 
     private void patchPhotos(String spec, String replicating) {

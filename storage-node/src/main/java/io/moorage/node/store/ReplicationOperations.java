@@ -48,8 +48,9 @@ final class ReplicationOperations {
     }
 
     private static boolean hasEnded(ApplyContext context, WriteLease lease) {
-        return Math.max(context.timeMs - lease.getStartTimeMs(), context.leaseMs - lease.getStartLeaseMs())
-                >= lease.getDurationMs();
+        return !lease.getWaived()
+                && Math.max(context.timeMs - lease.getStartTimeMs(), context.leaseMs - lease.getStartLeaseMs())
+                        >= lease.getDurationMs();
     }
 
     /** Has no default case, so that a new command cannot bypass the fence unnoticed. */

@@ -166,10 +166,7 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
-        ReplicationState replication = command.getSetReplication().getState();
-        if (replication.hasLease() || replication.getPending().hasLease()) {
-            return 9;
-        }
+
         if (!keyNameOf(command).isEmpty()
                 || command.getAppend().getPrecondition().hasHasAttribute()) {
             return EntryEncryption.FORMAT;
