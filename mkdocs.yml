@@ -54,6 +54,7 @@ nav:
           - reference/resources/snapshot.md
           - reference/resources/backup.md
           - reference/resources/scheduledbackup.md
+          - reference/resources/restore.md
           - reference/resources/storageuser.md
   - Explanation:
       - architecture.md

@@ -2,6 +2,7 @@
 # A disaster drill. Stores a real tree, runs a writer, and makes a backup every minute. Then deletes the operator and the
 # cluster's namespace with its disks and Secrets, and restores into a new namespace from bucket and key. Fails unless the
 # tree, the resources, and all writes that were acknowledged before the last backup are back.
+# Then overwrites files of the tree, and restores them in place.
 # The bucket is in a cluster of one node, in the operator's namespace.
 #
 # common.sh says what it needs, and has more settings. The command `moorage` of this checkout needs a JDK.
@@ -135,6 +136,21 @@ compare() { # VOLUME, with a ledger as input
 compare tree <"$work/ledger.tree"
 compare photos < <(head -n "$promised" "$work/ledger")
 number "$(wc -l <"$work/ledger") writes were acknowledged, $promised of them before the last backup at $last"
+
+step "overwrite files of the tree and add one, and restore in place"
+k exec --stdin client -- sh -c 'cat >/work/ledger.tree' <"$work/ledger.tree"
+client rewrite tree /work/ledger.tree 3 /work/ledger.rewritten
+in_client 'mkdir /work/extra && echo extra >/work/extra/added-later'
+client put tree /work/extra tree/ /work/ledger.extra
+on_repository restore --volume tree --prefix tree/ --at "$(get volume/tree '{.spec.restoreFrom.at}')" \
+  --in-place --delete --manifests >"$work/manifests"
+restore=$(k create --filename "$work/manifests" --output name | grep '^restore\.')
+has_ended() { get "$restore" '{.status.conditions[0].message}'; [ -n "$(get "$restore" '{.status.completionTime}')" ]; }
+wait_for "$patience" "the Restore has ended" has_ended
+outcome=$(get "$restore" "{.status.conditions[?(@.type=='Ready')].message}")
+[[ $(condition "$restore" Ready) = True && $outcome = *": 0 added, 3 overwritten, 1 deleted, "* ]] || die "unexpected outcome: $outcome"
+number "$outcome"
+compare tree <"$work/ledger.tree"
 
 step "the new cluster makes backups, and the repository has no damage"
 await_next_backups

@@ -643,7 +643,7 @@ spec:
                     - url
                     type: object
                   volume:
-                    description: "Name of the volume that was saved. If omitted, the name of this Volume."
+                    description: "Name of the volume that was saved. If omitted, the name of the Volume that is restored."
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -1698,7 +1698,7 @@ spec:
                     - url
                     type: object
                   volume:
-                    description: "Name of the volume that was saved. If omitted, the name of this Volume."
+                    description: "Name of the volume that was saved. If omitted, the name of the Volume that is restored."
                     maxLength: 63
                     minLength: 1
                     type: string

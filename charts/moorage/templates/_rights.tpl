@@ -4,14 +4,14 @@ In Kubernetes, a subject can grant only the permissions that it holds.
 */}}
 {{- define "moorage.rights" -}}
 - apiGroups: [moorage.io]
-  resources: [storageclusters, volumes, snapshots, backups, scheduledbackups, storageusers]
+  resources: [storageclusters, volumes, snapshots, backups, scheduledbackups, restores, storageusers]
   verbs: [get, list, watch, update, patch]
 # Snapshots and Backups by schedule. API servers create and delete Volumes.
 - apiGroups: [moorage.io]
   resources: [volumes, snapshots, backups]
   verbs: [create, delete]
 - apiGroups: [moorage.io]
-  resources: [storageclusters/status, volumes/status, snapshots/status, backups/status, scheduledbackups/status, storageusers/status]
+  resources: [storageclusters/status, volumes/status, snapshots/status, backups/status, scheduledbackups/status, restores/status, storageusers/status]
   verbs: [get, update, patch]
 # Objects that these own delay their deletion if the owner is deleted in the foreground.
 - apiGroups: [moorage.io]
@@ -51,7 +51,7 @@ In Kubernetes, a subject can grant only the permissions that it holds.
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [delete]
-# Certificates, access keys of StorageUsers, and Secrets that StorageClusters, Volumes and Backups name.
+# Certificates, access keys of StorageUsers, and Secrets that StorageClusters, Volumes, Backups and Restores name.
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, list, watch, create, patch]

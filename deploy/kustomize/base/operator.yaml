@@ -57,14 +57,14 @@ rules:
     resources: [storageclasses]
     verbs: [get, list, watch]
   - apiGroups: [moorage.io]
-    resources: [storageclusters, volumes, snapshots, backups, scheduledbackups, storageusers]
+    resources: [storageclusters, volumes, snapshots, backups, scheduledbackups, restores, storageusers]
     verbs: [get, list, watch, update, patch]
   # Snapshots and Backups by schedule. API servers create and delete Volumes.
   - apiGroups: [moorage.io]
     resources: [volumes, snapshots, backups]
     verbs: [create, delete]
   - apiGroups: [moorage.io]
-    resources: [storageclusters/status, volumes/status, snapshots/status, backups/status, scheduledbackups/status, storageusers/status]
+    resources: [storageclusters/status, volumes/status, snapshots/status, backups/status, scheduledbackups/status, restores/status, storageusers/status]
     verbs: [get, update, patch]
   # Objects that these own delay their deletion if the owner is deleted in the foreground.
   - apiGroups: [moorage.io]

@@ -118,7 +118,7 @@ public final class VolumeBackup {
     public StoredBackup run(Instant time, String cluster, String resources, List<String> tags)
             throws IOException, InterruptedException {
         VolumeRef volume = store.volume();
-        String source = SOURCE + "=" + volume.group() + "/" + volume.id();
+        String source = sourceTag(volume);
         Optional<TreeReader> previous = previous(source);
         TreeWriter trees = new TreeWriter(repository);
         try (Workers workers = new Workers()) {
@@ -162,6 +162,22 @@ public final class VolumeBackup {
                     allTags,
                     "moorage"));
         }
+    }
+
+    static String sourceTag(VolumeRef volume) {
+        return SOURCE + "=" + volume.group() + "/" + volume.id();
+    }
+
+    /** Returns the length of all blobs of a file but the last. */
+    static int pieceBytes(long fileBytes) {
+        return fileBytes < LONG_FILE_BYTES ? PIECE_BYTES : LONG_PIECE_BYTES;
+    }
+
+    /** Whether a read may have failed because the data of this one file is lost. */
+    static boolean isAboutTheFile(MoorageException failure) {
+        return failure.code() == ErrorCode.ERROR_CODE_UNAVAILABLE
+                || failure.code() == ErrorCode.ERROR_CODE_EXTENT_MISSING
+                || failure.code() == ErrorCode.ERROR_CODE_CORRUPT;
     }
 
     /** How far the backup is, and in the end what is in it. */
@@ -306,7 +322,7 @@ public final class VolumeBackup {
 
     private List<String> copy(EntryReader reader, long start, long length) throws IOException {
         List<String> blobs = new ArrayList<>();
-        int pieceBytes = reader.entry().getSize() < LONG_FILE_BYTES ? PIECE_BYTES : LONG_PIECE_BYTES;
+        int pieceBytes = pieceBytes(reader.entry().getSize());
         for (long offset = start; offset < start + length; offset += pieceBytes) {
             int piece = (int) Math.min(pieceBytes, start + length - offset);
             limiter.acquire(piece);
@@ -322,10 +338,7 @@ public final class VolumeBackup {
     /** @throws MoorageException if the whole volume or its old state cannot be read */
     private void markUnreadable(String key, MoorageException why) {
         synchronized (unreadable) {
-            boolean isAboutTheFile = why.code() == ErrorCode.ERROR_CODE_UNAVAILABLE
-                    || why.code() == ErrorCode.ERROR_CODE_EXTENT_MISSING
-                    || why.code() == ErrorCode.ERROR_CODE_CORRUPT;
-            if (!isAboutTheFile || unreadable.size() == MAX_UNREADABLE) {
+            if (!isAboutTheFile(why) || unreadable.size() == MAX_UNREADABLE) {
                 throw why;
             }
             if (!unreadable.contains(key)) {

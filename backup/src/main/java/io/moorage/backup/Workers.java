@@ -107,6 +107,12 @@ final class Workers implements AutoCloseable {
         }
     }
 
+    static void awaitAll(List<CompletableFuture<Void>> tasks) throws IOException {
+        for (CompletableFuture<Void> task : tasks) {
+            await(task);
+        }
+    }
+
     /** Interrupts all tasks. */
     @Override
     public void close() {

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
 /**
@@ -49,8 +50,10 @@ public final class FileBatches {
      * them may have been stored.
      *
      * @param call without an idempotency key
+     * @param onFailure takes each file whose put has failed; may throw to end the call
      */
-    public void put(List<SmallFile> files, CallOptions call) throws IOException {
+    public void put(List<SmallFile> files, CallOptions call, BiConsumer<SmallFile, MoorageException> onFailure)
+            throws IOException {
         // A single put encrypts the content with the key that the options name. Inline content would be plain.
         Map<Boolean, List<SmallFile>> byIsPlain = files.stream()
                 .collect(
@@ -64,14 +67,19 @@ public final class FileBatches {
                 .toList();
         List<SmallFile> single = new ArrayList<>(byIsPlain.get(false));
         new CommandBatches(calls).submit(store.volume(), commands, call, (failure, index) -> {
-            if (failure.code() != ErrorCode.ERROR_CODE_DISK_FULL) {
-                throw failure;
+            if (failure.code() == ErrorCode.ERROR_CODE_DISK_FULL) {
+                // A single put stores the bytes in another group if only the home group's disk is full.
+                single.add(inline.get(index));
+            } else {
+                onFailure.accept(inline.get(index), failure);
             }
-            // A single put stores the bytes in another group if only the home group's disk is full.
-            single.add(inline.get(index));
         });
         for (SmallFile file : single) {
-            store.put(file.options, file.content.newInput(), file.content.size(), call);
+            try {
+                store.put(file.options, file.content.newInput(), file.content.size(), call);
+            } catch (MoorageException e) {
+                onFailure.accept(file, e);
+            }
         }
     }
 }

@@ -63,6 +63,7 @@ public final class Moorage {
                 Snapshot.class,
                 Backup.class,
                 ScheduledBackup.class,
+                Restore.class,
                 StorageUser.class);
     }
 

@@ -306,7 +306,8 @@ public record VolumeSpec(
             @JsonPropertyDescription("Where the backup is.") @Required
             BackupRepository repository,
 
-            @JsonPropertyDescription("Name of the volume that was saved. If omitted, the name of this Volume.")
+            @JsonPropertyDescription(
+                    "Name of the volume that was saved. If omitted, the name of the Volume that is restored.")
             @Size(min = 1, max = 63)
             String volume,
 

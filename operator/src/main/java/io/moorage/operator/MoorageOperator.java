@@ -12,6 +12,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.moorage.operator.backup.BackupReconciler;
 import io.moorage.operator.backup.CopyTasks;
 import io.moorage.operator.backup.RepositoryAccess;
+import io.moorage.operator.backup.RestoreReconciler;
 import io.moorage.operator.backup.ScheduledBackupReconciler;
 import io.moorage.operator.backup.VolumeRestores;
 import io.moorage.operator.cluster.StorageClusterReconciler;
@@ -116,6 +117,7 @@ public final class MoorageOperator implements AutoCloseable {
         register(new SnapshotReconciler(catalogs, events, clock), config);
         register(new StorageUserReconciler(events, clock), config);
         register(new BackupReconciler(kubernetes, clients, repositories, copies, events, clock), config);
+        register(new RestoreReconciler(kubernetes, clients, repositories, copies, events, clock), config);
         register(new ScheduledBackupReconciler(kubernetes, repositories, copies, registry, events, clock), config);
     }
 

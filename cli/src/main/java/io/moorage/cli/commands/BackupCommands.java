@@ -31,6 +31,10 @@ import picocli.CommandLine.Parameters;
         description = "Copies volumes of the local cluster to another place, and lists and verifies such copies.",
         subcommands = {BackupCommands.Create.class, BackupCommands.Ls.class, BackupCommands.Verify.class})
 public final class BackupCommands extends CliCommand.Group {
+    /** Makes the names of Backups and Restores unique. */
+    static final DateTimeFormatter NAME_SUFFIX =
+            DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss-SSS").withZone(ZoneOffset.UTC);
+
     @Command(
             name = "create",
             description = {
@@ -40,9 +44,6 @@ public final class BackupCommands extends CliCommand.Group {
                         + " kubectl."
             })
     static final class Create extends CliCommand {
-        private static final DateTimeFormatter SUFFIX =
-                DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss-SSS").withZone(ZoneOffset.UTC);
-
         @Parameters(paramLabel = "VOLUME", description = "name of the volume")
         private String volume;
 
@@ -53,7 +54,7 @@ public final class BackupCommands extends CliCommand.Group {
         protected ExitCode run() throws IOException {
             LocalClusterClient cluster = new LocalClusterClient(session.cluster());
             repository.createPassword(session);
-            String name = volume + "-" + SUFFIX.format(Instant.now());
+            String name = volume + "-" + NAME_SUFFIX.format(Instant.now());
             ObjectNode resource = RestorePlan.resource("Backup", name);
             resource.withObject("/spec/source/volumeRef").put("name", volume);
             resource.withObject("/spec").set("repository", repository.field("backup"));

@@ -35,7 +35,10 @@ import picocli.CommandLine.Option;
             "Restores volumes from their backups into the local cluster, which may be new.",
             "",
             "Each volume is created with the settings that it had. Without --volume and --prefix, users and backup schedules are"
-                    + " created too. Existing resources are never changed. For other clusters, use --manifests."
+                    + " created too. Existing resources are not changed. For other clusters, use --manifests.",
+            "",
+            "With --in-place, the files that differ are written into an existing volume instead. Each file is replaced atomically,"
+                    + " but clients see old and new files side by side until the end. The former state becomes a snapshot."
         })
 public final class RestoreCommand extends CliCommand {
     private static final String DAMAGED = RestoreState.DAMAGED.reason();
@@ -48,7 +51,7 @@ public final class RestoreCommand extends CliCommand {
     @Option(names = "--volume", paramLabel = "NAME", description = "only this volume (default: all)")
     private String volume;
 
-    @Option(names = "--as", paramLabel = "NAME", description = "name of the new volume; needs --volume")
+    @Option(names = "--as", paramLabel = "NAME", description = "name of the volume to restore into; needs --volume")
     private String as;
 
     @Option(
@@ -64,7 +67,13 @@ public final class RestoreCommand extends CliCommand {
             description = "only files whose names begin with this, such as docs/")
     private String prefix = "";
 
-    @Option(names = "--dry-run", description = "only print what would be restored")
+    @Option(names = "--in-place", description = "write into the existing volume; needs --volume")
+    private boolean inPlace;
+
+    @Option(names = "--delete", description = "with --in-place: also delete files that the backup does not have")
+    private boolean delete;
+
+    @Option(names = "--dry-run", description = "only print what would change")
     private boolean dryRun;
 
     @Option(
@@ -75,17 +84,18 @@ public final class RestoreCommand extends CliCommand {
     @Option(
             names = "--manifests",
             paramLabel = "CLUSTER",
+            arity = "0..1",
             description =
-                    "only print the resources that restore into this StorageCluster, for `kubectl create -f -`; they contain the key")
+                    "only print the resources that restore into this StorageCluster, for `kubectl create -f -`; they contain the key."
+                            + " With --in-place, omit CLUSTER")
     private String manifestsFor;
 
     @Override
     protected ExitCode run() throws IOException {
-        if (as != null && volume == null) {
-            throw Failure.usage("--as names one volume; say with --volume which backup it gets");
-        }
-        if (manifestsFor != null && session.json()) {
-            throw Failure.usage("--manifests prints YAML; omit --json");
+        checkOptions();
+        if (inPlace) {
+            restoreInPlace();
+            return ExitCode.DONE;
         }
         RestorePlan plan = plan();
         boolean isEverything = volume == null && prefix.isEmpty();
@@ -124,26 +134,66 @@ public final class RestoreCommand extends CliCommand {
         return ExitCode.DONE;
     }
 
-    /** Plans to restore the latest backup of each volume that was asked for. */
+    private void checkOptions() {
+        if (as != null && volume == null) {
+            throw Failure.usage("--as names one volume; say with --volume which backup it gets");
+        }
+        if (inPlace && volume == null) {
+            throw Failure.usage("--in-place restores one volume; name it with --volume");
+        }
+        if (inPlace && resumeSchedules) {
+            throw Failure.usage("--in-place restores no schedules; omit --resume-schedules");
+        }
+        if (delete && !inPlace) {
+            throw Failure.usage("--delete needs --in-place, because a new volume has no other files");
+        }
+        if ("".equals(manifestsFor) && !inPlace) {
+            throw Failure.usage("--manifests needs the name of the StorageCluster to restore into");
+        }
+        if (manifestsFor != null && session.json()) {
+            throw Failure.usage("--manifests prints YAML; omit --json");
+        }
+    }
+
+    private void restoreInPlace() throws IOException {
+        Instant latest = latest();
+        StoredBackup backup;
+        try (Repository repository = options.open(session, Repository.Access.INSPECT)) {
+            backup = choose(repository, latest).get(volume);
+        }
+        RestoreInPlace restore = new RestoreInPlace(
+                session, options, new RestoreInPlace.Request(backup, as == null ? volume : as, prefix, delete, dryRun));
+        if (manifestsFor == null) {
+            restore.run();
+        } else {
+            printYaml(restore.manifests());
+        }
+    }
+
+    /** Returns the latest backup of each volume that was asked for, by the volume's name. The newest comes last. */
+    private Map<String, StoredBackup> choose(Repository repository, Instant latest) {
+        Map<String, StoredBackup> byVolume = new LinkedHashMap<>(16, 0.75f, true);
+        for (StoredBackup backup : repository.backups()) {
+            backup.tag(VolumeBackup.VOLUME)
+                    .filter(saved -> (volume == null || volume.equals(saved))
+                            && !backup.at().isAfter(latest))
+                    .ifPresent(saved -> byVolume.put(saved, backup));
+        }
+        if (byVolume.isEmpty()) {
+            throw Failure.of(
+                    ExitCode.NOT_FOUND,
+                    "there is no such backup; `" + session.moorage() + " backup ls` shows which there are");
+        }
+        return byVolume;
+    }
+
     private RestorePlan plan() throws IOException {
         Instant latest = latest();
         RestorePlan plan =
                 new RestorePlan(manifestsFor == null ? LocalCluster.NAME : manifestsFor, options.field("restore"));
         try (Repository repository = options.open(session, Repository.Access.INSPECT)) {
-            // In access order, so that the newest backup comes last.
-            Map<String, StoredBackup> byVolume = new LinkedHashMap<>(16, 0.75f, true);
-            for (StoredBackup backup : repository.backups()) {
-                backup.tag(VolumeBackup.VOLUME)
-                        .filter(saved -> (volume == null || volume.equals(saved))
-                                && !backup.at().isAfter(latest))
-                        .ifPresent(saved -> byVolume.put(saved, backup));
-            }
-            if (byVolume.isEmpty()) {
-                throw Failure.of(
-                        ExitCode.NOT_FOUND,
-                        "there is no such backup; `" + session.moorage() + " backup ls` shows which there are");
-            }
-            for (Map.Entry<String, StoredBackup> each : byVolume.entrySet()) {
+            for (Map.Entry<String, StoredBackup> each :
+                    choose(repository, latest).entrySet()) {
                 plan.add(repository, each.getValue(), as == null ? each.getKey() : as, prefix);
             }
         }
@@ -161,6 +211,10 @@ public final class RestoreCommand extends CliCommand {
             session.info("printing " + each);
             items.add(each.resource());
         }
+        printYaml(items);
+    }
+
+    private void printYaml(List<JsonNode> items) throws IOException {
         for (JsonNode item : items) {
             session.print(YAML.writeValueAsString(item).stripTrailing());
         }
@@ -177,7 +231,9 @@ public final class RestoreCommand extends CliCommand {
         for (PlannedResource each : volumes) {
             String remedy = ", and nothing was restored; restore under another name with --volume and --as";
             if (cluster.find(each.resource()).isPresent()) {
-                throw Failure.of(ExitCode.CONFLICT, "volume '" + each.name() + "' exists" + remedy);
+                throw Failure.of(
+                        ExitCode.CONFLICT,
+                        "volume '" + each.name() + "' exists" + remedy + ", or into it with --volume and --in-place");
             }
             // A new Volume would adopt that data instead of the backup.
             if (deleted.contains(each.name())) {

@@ -56,12 +56,6 @@ public final class BackupReconciler implements Reconciler<Backup> {
     /** Reason of a Ready condition: the backup was given up. */
     static final String GIVEN_UP = "DeadlineExceeded";
 
-    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
-    /** Most incremental backups end within seconds, and the command line waits for them. */
-    private static final Duration QUICK_POLL_INTERVAL = Duration.ofMillis(250);
-
-    private static final Duration QUICK_POLL_PERIOD = Duration.ofSeconds(10);
-
     private static final int SHOWN_KEYS = 100;
 
     private final KubernetesClient kubernetes;
@@ -151,19 +145,17 @@ public final class BackupReconciler implements Reconciler<Backup> {
         if (task.isEmpty()) {
             try {
                 BackupState state = BackupState.find(kubernetes, backup);
-                tasks.start(uid, progress -> copy(backup, state, progress));
+                task = Optional.of(tasks.start(uid, progress -> copy(backup, state, progress)));
             } catch (NotReadyException e) {
                 Explanation why = new Explanation("SourceNotReady", e.getMessage());
                 return write(backup, conditions(backup, status, why, why, now), retryDelays.backOff(backup));
             }
         }
-        Explanation progress = new Explanation(
-                "Copying", tasks.find(uid).map(CopyTask::progress).orElse("has begun"));
-        boolean isYoung = task.map(CopyTask::age).orElse(Duration.ZERO).compareTo(QUICK_POLL_PERIOD) < 0;
+        Explanation progress = new Explanation("Copying", task.get().progress());
         return write(
                 backup,
                 conditions(backup, status, progress, progress, now),
-                isYoung ? QUICK_POLL_INTERVAL : POLL_INTERVAL);
+                task.get().pollInterval());
     }
 
     private BackupStatus conditions(

@@ -13,7 +13,7 @@ import io.moorage.protocol.v1.Consistency;
 import java.util.Optional;
 
 /**
- * The state of a volume that a Backup copies.
+ * The state of a volume that a Backup copies, or a Restore writes to.
  *
  * @param resource of the volume
  * @param snapshot that protects the state; empty: the present state
@@ -21,7 +21,7 @@ import java.util.Optional;
 record BackupState(
         StorageCluster cluster, Volume resource, VolumeRef volume, Optional<Snapshot.SnapshotStatus> snapshot) {
 
-    /** Why a Backup has to wait for its source. */
+    /** Why a Backup or Restore has to wait for its volume. */
     static final class NotReadyException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -54,6 +54,16 @@ record BackupState(
         String name = snapshot == null
                 ? backup.getSpec().source().volumeRef().name()
                 : snapshot.getSpec().volumeRef().name();
+        return find(kubernetes, namespace, name, snapshot);
+    }
+
+    /** Finds the present state of a volume. */
+    static BackupState ofVolume(KubernetesClient kubernetes, String namespace, String name) throws NotReadyException {
+        return find(kubernetes, namespace, name, null);
+    }
+
+    private static BackupState find(KubernetesClient kubernetes, String namespace, String name, Snapshot snapshot)
+            throws NotReadyException {
         Volume volume = kubernetes
                 .resources(Volume.class)
                 .inNamespace(namespace)

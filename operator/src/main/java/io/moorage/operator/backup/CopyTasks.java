@@ -21,6 +21,11 @@ import java.util.function.Consumer;
  */
 public final class CopyTasks implements AutoCloseable {
     private static final int THREADS = 2;
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+    /** Most incremental copies end within seconds, and the command line waits for them. */
+    private static final Duration QUICK_POLL_INTERVAL = Duration.ofMillis(250);
+
+    private static final Duration QUICK_POLL_PERIOD = Duration.ofSeconds(10);
 
     private final ExecutorService executor = Executors.newFixedThreadPool(THREADS, DaemonThreads.named("copies"));
     private final ExecutorService maintenance =
@@ -60,6 +65,11 @@ public final class CopyTasks implements AutoCloseable {
             return Duration.ofNanos(System.nanoTime() - createdNanos);
         }
 
+        /** Returns when to look at this copy again. */
+        Duration pollInterval() {
+            return age().compareTo(QUICK_POLL_PERIOD) < 0 ? QUICK_POLL_INTERVAL : POLL_INTERVAL;
+        }
+
         String progress() {
             return progress;
         }
@@ -73,8 +83,8 @@ public final class CopyTasks implements AutoCloseable {
         return Optional.ofNullable(tasks.get(uid));
     }
 
-    void start(String uid, Copy copy) {
-        start(executor, uid, copy);
+    CopyTask start(String uid, Copy copy) {
+        return start(executor, uid, copy);
     }
 
     /** Starts work on a repository that does not wait for copies. */
@@ -82,7 +92,7 @@ public final class CopyTasks implements AutoCloseable {
         start(maintenance, uid, work);
     }
 
-    private void start(ExecutorService threads, String uid, Copy copy) {
+    private CopyTask start(ExecutorService threads, String uid, Copy copy) {
         CopyTask task = new CopyTask();
         task.future = threads.submit(() -> {
             task.progress = "has begun";
@@ -90,6 +100,7 @@ public final class CopyTasks implements AutoCloseable {
             return null;
         });
         tasks.put(uid, task);
+        return task;
     }
 
     /** Forgets a copy, and interrupts it if it runs. */

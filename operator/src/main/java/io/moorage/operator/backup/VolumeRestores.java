@@ -153,22 +153,31 @@ public final class VolumeRestores {
                 repositories.open(resource.getMetadata().getNamespace(), source.repository(), Repository.Access.READ)) {
             StoredBackup backup = adhereToFirstChoice(
                     repository,
-                    choose(repository, source, resource.getMetadata().getName()),
+                    choose(repository, source, resource.getMetadata().getName(), "spec.restoreFrom"),
                     source,
                     stored);
-            if (backup.tag(VolumeBackup.ENCRYPTED).isPresent()
-                    && !CustomResources.allowsUnencryptedCopy(resource)
-                    && stored.edit(UnaryOperator.identity()).getForm().getKeyGeneration() == 0) {
-                throw new RepositoryException(
-                        "the backup is of an encrypted volume; create this Volume anew with spec.encryption, or annotate it with "
-                                + Moorage.ALLOW_UNENCRYPTED_COPY + "=true");
-            }
+            checkEncryption(
+                    backup,
+                    resource,
+                    stored.edit(UnaryOperator.identity()),
+                    "create this Volume anew with spec.encryption");
             VolumeRestore restore = new VolumeRestore(repository, backup);
             VolumeRestore.Progress end = restore.run(
                     client.store(volume),
                     source.prefix() == null ? "" : source.prefix(),
                     progress -> onProgress.accept(describe(progress, backup)));
             onProgress.accept(describe(end, backup));
+        }
+    }
+
+    /** @throws RepositoryException if the data of an encrypted volume would be stored as plain text without consent */
+    static void checkEncryption(StoredBackup backup, Volume resource, VolumeSpec stored, String remedy)
+            throws RepositoryException {
+        if (backup.tag(VolumeBackup.ENCRYPTED).isPresent()
+                && !CustomResources.allowsUnencryptedCopy(resource)
+                && stored.getForm().getKeyGeneration() == 0) {
+            throw new RepositoryException("the backup is of an encrypted volume; " + remedy + ", or annotate it with "
+                    + Moorage.ALLOW_UNENCRYPTED_COPY + "=true");
         }
     }
 
@@ -202,11 +211,18 @@ public final class VolumeRestores {
                                         + ", which is deleted or not the one that spec.restoreFrom names; restore into a Volume of another name"));
     }
 
-    private static StoredBackup choose(Repository repository, RestoreSource source, String name) throws IOException {
+    /**
+     * Returns the backup that a source names.
+     *
+     * @param name of the volume to restore into
+     * @param field path of the source in its resource, for messages
+     */
+    static StoredBackup choose(Repository repository, RestoreSource source, String name, String field)
+            throws IOException {
         String saved = source.volume() == null ? name : source.volume();
         if (source.at() == null && repository.damagedMetadata().isPresent()) {
             throw new RepositoryException(repository.damagedMetadata().get()
-                    + ". The latest backup may be affected; to go on, set spec.restoreFrom.at");
+                    + ". The latest backup may be affected; to go on, set " + field + ".at");
         }
         Instant at = source.at() == null
                 ? Instant.MAX
@@ -223,6 +239,6 @@ public final class VolumeRestores {
                                 ? "the repository " + source.repository().url() + " has no backup of a volume '" + saved
                                         + "'"
                                 : "the oldest backup of volume '" + saved + "' is of "
-                                        + ofVolume.get(0).at() + ", after spec.restoreFrom.at"));
+                                        + ofVolume.get(0).at() + ", after " + field + ".at"));
     }
 }

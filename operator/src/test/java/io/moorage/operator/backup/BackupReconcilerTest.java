@@ -22,6 +22,9 @@ import io.moorage.crds.BackupSpecBuilder;
 import io.moorage.crds.CommonTypes.BackupRepository;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.Restore;
+import io.moorage.crds.Restore.RestoreStatus;
+import io.moorage.crds.RestoreSpecBuilder;
 import io.moorage.crds.RetentionBuilder;
 import io.moorage.crds.ScheduledBackup;
 import io.moorage.crds.ScheduledBackupSpecBuilder;
@@ -67,7 +70,7 @@ class BackupReconcilerTest {
     private final TestKubernetes kubernetes = new TestKubernetes();
     private final ClusterClients clients = new ClusterClients(cluster -> null);
     private final RepositoryAccess repositories = new RepositoryAccess(kubernetes.client(), true);
-    private final CopyTasks copies = new CopyTasks();
+    private CopyTasks copies = new CopyTasks();
     private final AtomicReference<Duration> later = new AtomicReference<>(Duration.ZERO);
     private final InstantSource clock = () -> Instant.now().plus(later.get());
     private InProcessCluster nodes;
@@ -85,6 +88,16 @@ class BackupReconcilerTest {
                 .map(replica -> TestKubernetes.group(GroupId.of(replica.getGroupId()), 1))
                 .toArray(GroupStatus[]::new);
         clients.get(kubernetes.cluster("c", 1, groups), nodes.serviceAddresses());
+        runOperator();
+        kubernetes.create(new SecretBuilder()
+                .withNewMetadata()
+                .withName("backup-key")
+                .endMetadata()
+                .withData(Map.of("key", "c2VjcmV0"))
+                .build());
+    }
+
+    private void runOperator() {
         EventRecorder events = new EventRecorder(kubernetes.client(), clock);
         kubernetes.run(
                 new VolumeReconciler(
@@ -94,14 +107,9 @@ class BackupReconcilerTest {
                         events,
                         clock),
                 new BackupReconciler(kubernetes.client(), clients, repositories, copies, events, clock),
+                new RestoreReconciler(kubernetes.client(), clients, repositories, copies, events, clock),
                 new ScheduledBackupReconciler(
                         kubernetes.client(), repositories, copies, kubernetes.metrics(), events, clock));
-        kubernetes.create(new SecretBuilder()
-                .withNewMetadata()
-                .withName("backup-key")
-                .endMetadata()
-                .withData(Map.of("key", "c2VjcmV0"))
-                .build());
     }
 
     @AfterEach
@@ -221,6 +229,112 @@ class BackupReconcilerTest {
                 .until(() -> String.valueOf(
                                 kubernetes.get(Volume.class, "plain").getStatus())
                         .contains("the backup is of an encrypted volume"));
+        assertRefused("into-plain", inPlace("all"), "set spec.encryption of Volume all");
+        assertRefused("into-unfinished", inPlace("plain"), "Volume plain is not ready");
+    }
+
+    @Test
+    void restoreInPlaceSurvivesTheOperatorAndRunsOnce() throws Exception {
+        VolumeStore photos = volume("photos", null);
+        byte[] old = TestFiles.content("a", 300_000);
+        TestFiles.put(photos, "a", old, CallOptions.DEFAULT);
+        TestFiles.put(photos, "b", old, CallOptions.DEFAULT);
+        backup("first", repository("backup-key"));
+        awaitBackup("first", "True Complete");
+        photos.deleteTree("", 10, CallOptions.DEFAULT);
+        TestFiles.put(photos, "extra", new byte[1], CallOptions.DEFAULT);
+
+        assertRefused("typo", inPlace("fotos"), "Volume fotos does not exist");
+        RestoreSource nothing = new RestoreSource(repository("backup-key"), null, null, "no/");
+        assertRefused("prefix", inPlace("photos").source(nothing), "begins with 'no/'");
+        restore("dry", inPlace("photos").dryRun(true));
+        RestoreStatus planned = awaitRestore("dry", "True Complete");
+        assertThat(planned.added().keys()).containsExactly("a", "b");
+        assertThat(planned.deleted().keys()).containsExactly("extra");
+        assertThat(photos.history().snapshots(CallOptions.DEFAULT)).isEmpty();
+
+        // The quota stops the restore after one file. Meanwhile there is a newer backup, and another operator.
+        limitEntries(photos, 2);
+        restore("real", inPlace("photos"));
+        assertThat(awaitRestore("real", "False CopyFailed").toString()).contains("of at most 2 entries");
+        backup("newer", repository("backup-key"));
+        awaitBackup("newer", "True Complete");
+        restartOperator();
+        limitEntries(photos, 3);
+        RestoreStatus done = awaitRestore("real", "True Complete");
+        assertThat(done.added()).isEqualTo(planned.added());
+        assertThat(done.deleted()).isEqualTo(planned.deleted());
+        assertThat(TestFiles.get(photos, "a", CallOptions.DEFAULT)).isEqualTo(old);
+        assertThat(TestFiles.get(photos, "b", CallOptions.DEFAULT)).isEqualTo(old);
+        assertThat(photos.history().snapshots(CallOptions.DEFAULT))
+                .singleElement()
+                .satisfies(undo -> {
+                    assertThat(undo.name()).isEqualTo(done.undoSnapshot()).isEqualTo("before-real");
+                    assertThat(undo.pin().getEntries()).isOne();
+                });
+
+        photos.deleteTree("", 10, CallOptions.DEFAULT);
+        restartOperator();
+        assertRefused("after-restart", inPlace("photos").source(nothing), "begins with 'no/'");
+        assertThat(kubernetes.get(Restore.class, "real").getStatus()).isEqualTo(done);
+        kubernetes.delete(Restore.class, "real");
+        assertRefused("real", inPlace("photos"), "has run before");
+        assertThat(photos.list("", "", "", 10, CallOptions.DEFAULT).getEntriesList())
+                .isEmpty();
+
+        restore("late", inPlace("photos").source(new RestoreSource(repository("missing"), null, null, null)));
+        awaitRestore("late", "False CopyFailed");
+        later.set(Duration.ofDays(2));
+        assertThat(awaitRestore("late", "False DeadlineExceeded").completionTime())
+                .isNotNull();
+    }
+
+    private void restartOperator() {
+        kubernetes.stopOperator();
+        copies.close();
+        copies = new CopyTasks();
+        runOperator();
+    }
+
+    private void limitEntries(VolumeStore photos, int entries) {
+        kubernetes
+                .client()
+                .resources(Volume.class)
+                .inNamespace(kubernetes.namespace())
+                .withName("photos")
+                .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"maxEntries\":" + entries + "}}");
+        await().atMost(PATIENCE)
+                .until(() -> photos.replication().read().getSpec().getQuotaEntries() == entries);
+    }
+
+    private RestoreSpecBuilder inPlace(String volume) {
+        return RestoreSpecBuilder.builder()
+                .volumeRef(new Reference(volume))
+                .source(new RestoreSource(repository("backup-key"), "photos", null, null))
+                .delete(true);
+    }
+
+    private void restore(String name, RestoreSpecBuilder spec) {
+        Restore restore = new Restore();
+        restore.setMetadata(new ObjectMetaBuilder().withName(name).build());
+        restore.setSpec(spec.build());
+        kubernetes.create(restore);
+    }
+
+    private RestoreStatus awaitRestore(String name, String ready) {
+        return await().atMost(PATIENCE)
+                .until(
+                        () -> kubernetes.get(Restore.class, name).getStatus(),
+                        status -> status != null
+                                && TestKubernetes.show(status.conditions(), Moorage.READY)
+                                        .equals(ready));
+    }
+
+    private void assertRefused(String name, RestoreSpecBuilder spec, String message) {
+        restore(name, spec);
+        RestoreStatus status = awaitRestore(name, "False Refused");
+        assertThat(status.toString()).contains(message);
+        assertThat(status.completionTime()).isNotNull();
     }
 
     @Test
@@ -230,6 +344,7 @@ class BackupReconcilerTest {
         patchPhotos("{'role':'Standby','replicateTo':{'site':'west'}}", "False FirstCopy");
         assertThatThrownBy(() -> TestFiles.put(photos, "b", new byte[1], CallOptions.DEFAULT))
                 .hasMessageContaining("read-only");
+        assertRefused("into-standby", inPlace("photos"), "is a standby");
 
         patchPhotos("{'role':'Primary'}", "False PromotionRefused");
         patchPhotos("{'promotion':{'forceEpoch':1}}", "False SiteNotFound");

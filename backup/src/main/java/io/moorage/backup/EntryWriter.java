@@ -1,0 +1,174 @@
+package io.moorage.backup;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.moorage.backup.repository.Repository;
+import io.moorage.backup.repository.RepositoryException;
+import io.moorage.client.CallOptions;
+import io.moorage.client.FileBatches.SmallFile;
+import io.moorage.client.MoorageException;
+import io.moorage.client.PutOptions;
+import io.moorage.client.VersionedStore.DirectoryOptions;
+import io.moorage.client.VolumeStore;
+import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ObjectLock;
+import io.moorage.protocol.v1.Precondition;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Writes entries of a backup to a volume, with their properties. Each entry is written atomically. Thread-safe. */
+final class EntryWriter {
+    static final CallOptions OPTIONS = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(60));
+
+    /** @param precondition about the entry that the volume has */
+    record Write(String key, TreeNode node, Precondition precondition) {}
+
+    /** Learns how each write has ended. Called by several threads. */
+    interface Listener {
+        void written(Write write);
+
+        /** The content is missing or damaged in the repository. */
+        void damaged(Write write);
+
+        /** The volume did not accept the write. Throw to end the restore. */
+        void refused(Write write, MoorageException failure);
+    }
+
+    private final Repository repository;
+    private final VolumeStore store;
+    private final Listener listener;
+
+    EntryWriter(Repository repository, VolumeStore store, Listener listener) {
+        this.repository = repository;
+        this.store = store;
+        this.listener = listener;
+    }
+
+    /** Queues the writes, those of small files in batches, and returns the tasks. */
+    List<CompletableFuture<Void>> start(List<Write> writes, Workers workers) throws InterruptedException {
+        List<CompletableFuture<Void>> puts = new ArrayList<>();
+        List<Write> small = new ArrayList<>();
+        for (Write each : writes) {
+            if (!each.node.isDirectory() && Workers.isSmall(each.node.size())) {
+                small.add(each);
+            } else {
+                puts.add(workers.submit(each.node.size(), () -> put(each)));
+            }
+        }
+        for (List<Write> batch : Workers.batches(small, each -> each.node.size())) {
+            puts.add(workers.submitBatch(() -> putAll(batch)));
+        }
+        return puts;
+    }
+
+    private Void putAll(List<Write> batch) throws IOException {
+        List<SmallFile> files = new ArrayList<>();
+        Map<String, Write> unrefused = new HashMap<>();
+        for (Write write : batch) {
+            try {
+                files.add(new SmallFile(options(write), smallContent(write.node)));
+                unrefused.put(write.key, write);
+            } catch (RepositoryException e) {
+                listener.damaged(write);
+            }
+        }
+        store.batches()
+                .put(
+                        files,
+                        OPTIONS,
+                        (file, failure) ->
+                                listener.refused(unrefused.remove(file.options().key()), failure));
+        unrefused.values().forEach(listener::written);
+        return null;
+    }
+
+    private ByteString smallContent(TreeNode file) throws IOException {
+        ByteString content = ByteString.EMPTY;
+        for (String blob : file.content()) {
+            content = content.concat(UnsafeByteOperations.unsafeWrap(repository.load(blob)));
+        }
+        if (content.size() != file.size()) {
+            throw new RepositoryException("the blobs of '" + file.name() + "' do not have its size");
+        }
+        return content;
+    }
+
+    private Void put(Write write) throws IOException {
+        try {
+            if (write.node.isDirectory()) {
+                Entry entry = write.node.entry();
+                store.versions()
+                        .putDirectory(
+                                new DirectoryOptions(
+                                        write.key,
+                                        entry.getContentType(),
+                                        entry.getMetadataList(),
+                                        entry.getAttributesList(),
+                                        write.precondition),
+                                OPTIONS);
+            } else {
+                store.put(options(write), content(repository, write.node), write.node.size(), OPTIONS);
+            }
+            listener.written(write);
+        } catch (RepositoryException e) {
+            listener.damaged(write);
+        } catch (MoorageException e) {
+            listener.refused(write, e);
+        }
+        return null;
+    }
+
+    private static PutOptions options(Write write) {
+        Entry entry = write.node.entry();
+        return new PutOptions(
+                        write.key,
+                        entry.getContentType(),
+                        entry.getMetadataList(),
+                        write.precondition,
+                        entry::getDigestsList,
+                        entry::getAttributesList,
+                        remaining(entry.getLock()))
+                .withKeyName(EntryEncryption.keyName(entry.getAttributesList()));
+    }
+
+    /** A retention that has ended cannot be set again. */
+    private static ObjectLock remaining(ObjectLock lock) {
+        return lock.getRetainUntilMs()
+                        > System.currentTimeMillis() + Duration.ofMinutes(1).toMillis()
+                ? lock
+                : lock.toBuilder().clearMode().clearRetainUntilMs().build();
+    }
+
+    /** Returns the content of a file, which is read blob after blob. The stream needs no closing. */
+    static InputStream content(Repository repository, TreeNode file) {
+        Iterator<String> rest = file.content().iterator();
+        return new InputStream() {
+            private InputStream current = InputStream.nullInputStream();
+
+            @Override
+            public int read() throws IOException {
+                byte[] one = new byte[1];
+                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+            }
+
+            @Override
+            public int read(byte[] into, int offset, int length) throws IOException {
+                int read = current.read(into, offset, length);
+                while (read < 0 && rest.hasNext()) {
+                    current = new ByteArrayInputStream(repository.load(rest.next()));
+                    read = current.read(into, offset, length);
+                }
+                return read;
+            }
+        };
+    }
+}
