@@ -19,6 +19,7 @@ import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.backup.repository.TargetLocation;
 import io.moorage.client.CallOptions;
+import io.moorage.client.FileBatches.SmallFile;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeHistory.RestoreOptions;
 import io.moorage.client.VolumeStore;
@@ -26,6 +27,7 @@ import io.moorage.client.kv.Kv;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.VolumeUsage;
 import io.moorage.testkit.InProcessCluster;
 import io.moorage.testkit.TestFiles;
 import java.io.ByteArrayInputStream;
@@ -45,6 +47,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -214,6 +217,30 @@ class InPlaceRestoreTest {
         put("old", "was-unreadable");
         assertThat(restore(volume, new Options("", true, false, snapshot()))).containsOnlyKeys(UNCHANGED);
         assertThat(contents()).containsKey("was-unreadable");
+    }
+
+    @Test
+    void comparesAndDeletesMoreThanAPage() throws Exception {
+        putMany("old", 0, 1100);
+        backUp();
+        putMany("newer", 1050, 2200);
+        Map<Outcome, List<String>> keys = restore(volume, new Options("", true, false, snapshot()));
+        assertThat(keys).containsOnlyKeys(UNCHANGED, OVERWRITTEN, DELETED);
+        assertThat(keys.get(OVERWRITTEN)).hasSize(50);
+        VolumeUsage usage = volume.replication().read().getUsage();
+        assertThat(usage.getEntries()).isEqualTo(1100);
+        assertThat(usage.getLogicalBytes()).isEqualTo(1100 * "old".length());
+    }
+
+    private void putMany(String content, int from, int to) throws IOException {
+        List<SmallFile> files = IntStream.range(from, to)
+                .mapToObj(i -> new SmallFile(PutOptions.of("many/" + i), ByteString.copyFromUtf8(content)))
+                .toList();
+        for (List<SmallFile> batch : Workers.batches(files, file -> content.length())) {
+            volume.batches().put(batch, CALL, (file, failure) -> {
+                throw failure;
+            });
+        }
     }
 
     @Test

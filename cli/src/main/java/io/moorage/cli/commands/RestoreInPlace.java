@@ -75,6 +75,9 @@ final class RestoreInPlace {
             print("skip", status.path("skipped"));
         }
         String message = LocalClusterClient.message(outcome, Moorage.READY);
+        if (!status.has("completionTime")) {
+            message += "\nthe restore was stopped; run this command again to restore the rest";
+        }
         if (status.has("undoSnapshot")) {
             message += "\nthe former state is snapshot " + request.volume + "@"
                     + status.path("undoSnapshot").asText();
