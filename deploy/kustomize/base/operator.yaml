@@ -104,7 +104,7 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [delete]
-  # Certificates, access keys of StorageUsers, and Secrets that StorageClusters, Volumes and Backups name.
+  # Certificates, access keys of StorageUsers, and Secrets that StorageClusters, Volumes, Backups and Restores name.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, list, watch, create, patch]

@@ -100,8 +100,8 @@ public final class InPlaceRestore {
 
     private void write(Workers workers) throws IOException, InterruptedException {
         TreeReader saved = readBackup();
-        EntryCursor base = new EntryCursor(store, options.prefix, asOfBase);
-        EntryCursor present = new EntryCursor(store, options.prefix, EntryWriter.OPTIONS);
+        VolumeListing base = new VolumeListing(store, options.prefix, asOfBase);
+        VolumeListing present = new VolumeListing(store, options.prefix, EntryWriter.OPTIONS);
         EntryWriter writer = new EntryWriter(repository, store, new WriteListener());
         while (saved.peek().isPresent()) {
             List<CompletableFuture<Optional<Write>>> comparisons = new ArrayList<>();
@@ -217,7 +217,7 @@ public final class InPlaceRestore {
 
     private void delete(Workers workers) throws IOException, InterruptedException {
         TreeReader saved = readBackup();
-        EntryCursor base = new EntryCursor(store, options.prefix, asOfBase);
+        VolumeListing base = new VolumeListing(store, options.prefix, asOfBase);
         List<CompletableFuture<Void>> deletions = new ArrayList<>();
         for (Optional<Entry> next = base.next(); next.isPresent(); next = base.next()) {
             Entry entry = next.get();

@@ -82,7 +82,7 @@ public final class VolumeRestore {
         bytes.set(0);
         DamageReport damage = new DamageReport();
         TreeReader saved = TreeReader.of(repository, backup, prefix, damage::add);
-        EntryCursor present = new EntryCursor(store, prefix, EntryWriter.OPTIONS);
+        VolumeListing present = new VolumeListing(store, prefix, EntryWriter.OPTIONS);
         EntryWriter writer = new EntryWriter(repository, store, listener(damage));
         try (Workers workers = new Workers()) {
             // Each page is started before the previous one is awaited, so that the workers never run dry.
@@ -114,7 +114,7 @@ public final class VolumeRestore {
     }
 
     /** Advances by up to 1000 entries, and returns those that the volume lacks. */
-    private List<Write> nextPage(TreeReader saved, EntryCursor present) throws IOException {
+    private List<Write> nextPage(TreeReader saved, VolumeListing present) throws IOException {
         List<Write> missing = new ArrayList<>();
         for (int i = 0; i < PAGE && saved.peek().isPresent(); i++, saved.advance()) {
             KeyedNode next = saved.peek().get();

@@ -10,7 +10,7 @@ import java.util.Iterator;
 import java.util.Optional;
 
 /** Lists a volume page by page, in the order in which {@link TreeReader} reads a backup. Not thread-safe. */
-final class EntryCursor {
+final class VolumeListing {
     private static final int PAGE = 1000;
 
     private final VolumeStore store;
@@ -21,7 +21,7 @@ final class EntryCursor {
     private boolean hasMorePages = true;
     private Entry current;
 
-    EntryCursor(VolumeStore store, String prefix, CallOptions call) {
+    VolumeListing(VolumeStore store, String prefix, CallOptions call) {
         this.store = store;
         this.prefix = prefix;
         this.call = call;
