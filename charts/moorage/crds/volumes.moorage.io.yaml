@@ -654,7 +654,7 @@ spec:
                     - url
                     type: object
                   volume:
-                    description: "Name of the volume that was saved. If omitted, the name of this Volume."
+                    description: "Name of the volume that was saved. If omitted, the name of the Volume that is restored."
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -1723,7 +1723,7 @@ spec:
                     - url
                     type: object
                   volume:
-                    description: "Name of the volume that was saved. If omitted, the name of this Volume."
+                    description: "Name of the volume that was saved. If omitted, the name of the Volume that is restored."
                     maxLength: 63
                     minLength: 1
                     type: string
