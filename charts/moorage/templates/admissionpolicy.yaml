@@ -38,16 +38,46 @@ spec:
       message: API servers may not change the metadata of their StorageCluster
       reason: Forbidden
 ---
+# API servers create and edit Volumes. With spec.restoreFrom, an attacker who controls one could make the operator send the
+# credentials of the backups to any address.
 apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
+kind: ValidatingAdmissionPolicy
 metadata:
-  name: {{ $name }}
+  name: {{ $name }}-volumes
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
 spec:
-  policyName: {{ $name }}
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [moorage.io]
+        apiVersions: ["*"]
+        resources: [volumes]
+        operations: [CREATE, UPDATE]
+  matchConditions:
+    # An API server can name any cluster of its namespace in a Volume.
+    - name: by-api-server-of-this-namespace
+      expression: >-
+        request.userInfo.username.startsWith('system:serviceaccount:' + request.namespace + ':')
+        && request.userInfo.username.endsWith('-api')
+  validations:
+    - expression: >-
+        !has(object.spec.restoreFrom)
+        || oldObject != null && oldObject.spec.?restoreFrom == object.spec.?restoreFrom
+      message: API servers may not set spec.restoreFrom; use an account whose name does not end with -api
+      reason: Forbidden
+{{- range list $name (printf "%s-volumes" $name) }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ . }}
+  labels:
+    {{- include "moorage.labels" $ | nindent 4 }}
+spec:
+  policyName: {{ . }}
   validationActions: [Deny]
-  {{- with include "moorage.watchNamespaces" . | fromJsonArray }}
+  {{- with include "moorage.watchNamespaces" $ | fromJsonArray }}
   matchResources:
     namespaceSelector:
       matchExpressions:
@@ -55,4 +85,5 @@ spec:
           operator: In
           values: {{ toJson . }}
   {{- end }}
+{{- end }}
 {{- end }}

@@ -378,6 +378,41 @@ spec:
       reason: Forbidden
 ---
 # Source: moorage/templates/admissionpolicy.yaml
+# API servers create and edit Volumes. With spec.restoreFrom, an attacker who controls one could make the operator send the
+# credentials of the backups to any address.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: moorage-system-moorage-volumes
+  labels:
+    app.kubernetes.io/name: moorage
+    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moorage-0.1.0-SNAPSHOT
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [moorage.io]
+        apiVersions: ["*"]
+        resources: [volumes]
+        operations: [CREATE, UPDATE]
+  matchConditions:
+    # An API server can name any cluster of its namespace in a Volume.
+    - name: by-api-server-of-this-namespace
+      expression: >-
+        request.userInfo.username.startsWith('system:serviceaccount:' + request.namespace + ':')
+        && request.userInfo.username.endsWith('-api')
+  validations:
+    - expression: >-
+        !has(object.spec.restoreFrom)
+        || oldObject != null && oldObject.spec.?restoreFrom == object.spec.?restoreFrom
+      message: API servers may not set spec.restoreFrom; use an account whose name does not end with -api
+      reason: Forbidden
+---
+# Source: moorage/templates/admissionpolicy.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
@@ -391,4 +426,20 @@ metadata:
     helm.sh/chart: moorage-0.1.0-SNAPSHOT
 spec:
   policyName: moorage-system-moorage
+  validationActions: [Deny]
+---
+# Source: moorage/templates/admissionpolicy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: moorage-system-moorage-volumes
+  labels:
+    app.kubernetes.io/name: moorage
+    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moorage-0.1.0-SNAPSHOT
+spec:
+  policyName: moorage-system-moorage-volumes
   validationActions: [Deny]

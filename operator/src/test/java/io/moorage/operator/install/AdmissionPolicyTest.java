@@ -2,6 +2,7 @@ package io.moorage.operator.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.NullValue;
 import dev.cel.bundle.Cel;
 import dev.cel.bundle.CelFactory;
 import dev.cel.common.CelOptions;
@@ -30,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Evaluates the policy for API servers as an API server of Kubernetes does. Reads it from the Kustomize base, which {@link HelmTest}
+ * Evaluates the policies for API servers as an API server of Kubernetes does. Reads them from the Kustomize base, which {@link HelmTest}
  * compares with the chart.
  */
 class AdmissionPolicyTest {
@@ -49,16 +50,19 @@ class AdmissionPolicyTest {
             .build();
 
     private static ValidatingAdmissionPolicySpec policy;
+    private static ValidatingAdmissionPolicySpec volumePolicy;
 
     @BeforeAll
-    static void readPolicy() throws Exception {
-        policy = Arrays.stream(Files.readString(ChartTest.ROOT.resolve("deploy/kustomize/base/operator.yaml"))
-                        .split("\n---\n"))
+    static void readPolicies() throws Exception {
+        List<ValidatingAdmissionPolicySpec> policies = Arrays.stream(
+                        Files.readString(ChartTest.ROOT.resolve("deploy/kustomize/base/operator.yaml"))
+                                .split("\n---\n"))
                 .filter(document -> document.contains("kind: ValidatingAdmissionPolicy\n"))
                 .map(document -> Serialization.unmarshal(document, ValidatingAdmissionPolicy.class))
-                .findFirst()
-                .orElseThrow()
-                .getSpec();
+                .map(ValidatingAdmissionPolicy::getSpec)
+                .toList();
+        policy = policies.get(0);
+        volumePolicy = policies.get(1);
     }
 
     static Stream<String> specFields() {
@@ -104,6 +108,23 @@ class AdmissionPolicyTest {
                 .isTrue();
         assertThat(appliesTo("system:serviceaccount:moorage-system:moorage")).isFalse();
         assertThat(appliesTo("admin")).isFalse();
+    }
+
+    @Test
+    void apiServersMayKeepRestoreFromButNotSetIt() throws Exception {
+        String rule = volumePolicy.getValidations().get(0).getExpression();
+        Map<String, Object> plain = Map.of("spec", Map.of());
+        Map<String, Object> restored = Map.of("spec", Map.of("restoreFrom", "ours"));
+        Map<String, Object> redirected = Map.of("spec", Map.of("restoreFrom", "theirs"));
+
+        assertThat(evaluate(rule, Map.of("oldObject", NullValue.NULL_VALUE, "object", plain)))
+                .isEqualTo(true);
+        assertThat(evaluate(rule, Map.of("oldObject", restored, "object", restored)))
+                .isEqualTo(true);
+        for (Object before : List.of(NullValue.NULL_VALUE, plain, restored)) {
+            assertThat(evaluate(rule, Map.of("oldObject", before, "object", redirected)))
+                    .isEqualTo(false);
+        }
     }
 
     private static Map<String, Object> cluster(Map<String, Object> metadata, Map<String, Object> spec) {
