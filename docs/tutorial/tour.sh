@@ -83,4 +83,10 @@ moorage restore --from "file://$work/backups" --volume tour --as restored
 moorage get -r restored:tree/ "$work/restored"
 manifest "$work/restored" >"$work/after"
 cmp "$work/before" "$work/after"
+say "a deleted directory, and the backup restored in place"
+moorage rm -r tour:tree/
+moorage restore --from "file://$work/backups" --volume tour --prefix tree/ --in-place
+moorage get -r tour:tree/ "$work/in-place"
+manifest "$work/in-place" >"$work/after"
+cmp "$work/before" "$work/after"
 say "done"

@@ -126,7 +126,7 @@ public final class InPlaceRestore {
             record(Outcome.SKIPPED, saved.key());
         } else if (former.isPresent() && isEqual(saved.node(), former.get(), asOfBase)) {
             record(Outcome.UNCHANGED, saved.key());
-        } else if (!now.map(Entry::getVersion).equals(former.map(Entry::getVersion))) {
+        } else if (isChanged(former, now)) {
             boolean isRestored = now.isPresent() && isEqual(saved.node(), now.get(), EntryWriter.OPTIONS);
             record(isRestored ? change : Outcome.SKIPPED, saved.key());
         } else if (options.isDryRun) {
@@ -135,6 +135,12 @@ public final class InPlaceRestore {
             return Optional.of(new Write(saved.key(), saved.node(), unchangedSince(former)));
         }
         return Optional.empty();
+    }
+
+    /** A change of attributes, such as S3 tags, keeps the version, so preconditions miss it. */
+    private static boolean isChanged(Optional<Entry> former, Optional<Entry> now) {
+        return !now.map(Entry::getVersion).equals(former.map(Entry::getVersion))
+                || !now.map(Entry::getAttributesList).equals(former.map(Entry::getAttributesList));
     }
 
     private static Precondition unchangedSince(Optional<Entry> former) {
@@ -218,6 +224,7 @@ public final class InPlaceRestore {
     private void delete(Workers workers) throws IOException, InterruptedException {
         TreeReader saved = readBackup();
         VolumeListing base = new VolumeListing(store, options.prefix, asOfBase);
+        VolumeListing present = new VolumeListing(store, options.prefix, EntryWriter.OPTIONS);
         List<CompletableFuture<Void>> deletions = new ArrayList<>();
         for (Optional<Entry> next = base.next(); next.isPresent(); next = base.next()) {
             Entry entry = next.get();
@@ -227,8 +234,9 @@ public final class InPlaceRestore {
                 break;
             }
             if (!isSaved) {
+                Optional<Entry> now = present.seek(entry.getKey());
                 deletions.add(workers.submit(0, () -> {
-                    record(delete(entry), entry.getKey());
+                    record(delete(entry, now), entry.getKey());
                     return null;
                 }));
             }
@@ -249,9 +257,9 @@ public final class InPlaceRestore {
         return saved.peek().filter(found -> found.key().equals(key)).isPresent();
     }
 
-    private Outcome delete(Entry entry) {
+    private Outcome delete(Entry entry, Optional<Entry> now) {
         String key = entry.getKey();
-        if (entry.getLeaseId() != 0) {
+        if (entry.getLeaseId() != 0 || now.isPresent() && isChanged(Optional.of(entry), now)) {
             return Outcome.SKIPPED;
         }
         if (options.isDryRun) {

@@ -21,10 +21,12 @@ import io.moorage.backup.repository.TargetLocation;
 import io.moorage.client.CallOptions;
 import io.moorage.client.FileBatches.SmallFile;
 import io.moorage.client.PutOptions;
+import io.moorage.client.VersionedStore;
 import io.moorage.client.VolumeHistory.RestoreOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.kv.Kv;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.VolumeUsage;
@@ -166,6 +168,20 @@ class InPlaceRestoreTest {
         Stream.of("created", "early", "late", "late-extra", "late-long", "late-lost")
                 .forEach(key -> expected.put(key, "client"));
         assertThat(contents()).isEqualTo(expected);
+    }
+
+    @Test
+    void keepsFilesWhoseTagsChangedAfterTheSnapshot() throws Exception {
+        put("old", "changed");
+        backUp();
+        put("new", "changed", "extra");
+        Options options = new Options("", true, false, snapshot());
+        List<MetadataItem> tags = List.of(
+                MetadataItem.newBuilder().setName("tag").setValue("keep").build());
+        for (String key : List.of("changed", "extra")) {
+            volume.versions().setAttributes(key, VersionedStore.newest(), tags, List.of(), ALWAYS, CALL);
+        }
+        assertThat(restore(volume, options)).isEqualTo(Map.of(SKIPPED, List.of("changed", "extra")));
     }
 
     @Test

@@ -159,6 +159,12 @@ public final class RestoreCommand extends CliCommand {
         Instant latest = latest();
         StoredBackup backup;
         try (Repository repository = options.open(session, Repository.Access.INSPECT)) {
+            if (at == null && repository.damagedMetadata().isPresent()) {
+                throw Failure.of(
+                        ExitCode.FAILED,
+                        repository.damagedMetadata().get()
+                                + ". The latest backup may be affected, so nothing was changed; choose a backup with --at");
+            }
             backup = choose(repository, latest).get(volume);
         }
         RestoreInPlace restore = new RestoreInPlace(

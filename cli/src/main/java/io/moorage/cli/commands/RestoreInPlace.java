@@ -62,7 +62,8 @@ final class RestoreInPlace {
         cluster.apply(restore);
         if (!request.isDryRun) {
             session.info("restoring volume " + request.volume + " as Restore " + name
-                    + ", which continues if this command is interrupted");
+                    + ", which continues if this command is interrupted; `kubectl delete restore " + name
+                    + "` stops it");
         }
         JsonNode outcome = cluster.awaitOutcome(restore, FAILURES);
         cluster.delete(restore);
@@ -72,11 +73,15 @@ final class RestoreInPlace {
             print("add", status.path("added"));
             print("overwrite", status.path("overwritten"));
             print("delete", status.path("deleted"));
+        }
+        if (!session.json()) {
             print("skip", status.path("skipped"));
+            print("fail", status.path("failed"));
         }
         String message = LocalClusterClient.message(outcome, Moorage.READY);
         if (!status.has("completionTime")) {
-            message += "\nthe restore was stopped; run this command again to restore the rest";
+            message +=
+                    "\nthe restore was stopped; run this command again to restore the rest. That makes another snapshot, but only the first one undoes everything";
         }
         if (status.has("undoSnapshot")) {
             message += "\nthe former state is snapshot " + request.volume + "@"
@@ -92,7 +97,7 @@ final class RestoreInPlace {
         changes.path("keys").forEach(key -> session.print("%-9s  %s".formatted(verb, key.asText())));
         long more = changes.path("count").asLong() - changes.path("keys").size();
         if (more > 0) {
-            session.info("and " + more + " more to " + verb + "; a longer --prefix shows them");
+            session.info("and " + more + " more (" + verb + "); a longer --prefix shows them");
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.moorage.operator.backup;
 
+import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.api.config.informer.Informer;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
@@ -20,6 +21,7 @@ import io.moorage.operator.backup.CopyTasks.CopyTask;
 import io.moorage.operator.backup.RestoreSteps.Prepared;
 import io.moorage.operator.backup.RestoreSteps.RefusedException;
 import io.moorage.operator.backup.RestoreSteps.Result;
+import io.moorage.operator.backup.RestoreSteps.Snapshotted;
 import io.moorage.operator.backup.RestoreSteps.Written;
 import io.moorage.operator.common.ClusterClients;
 import io.moorage.operator.common.CustomResources;
@@ -42,8 +44,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * Reconciles Restores: runs {@link RestoreSteps} in the background, and reports. The status is the only state: {@code backupId} says
- * that the restore is prepared, and {@code completionTime} that it has ended for good. Thread-safe.
+ * Reconciles Restores: runs {@link RestoreSteps} in the background, and reports. The status is the only state: {@code backupId} and
+ * {@code undoSnapshot} say which steps are done, and {@code completionTime} that the restore has ended. Thread-safe.
  */
 @ControllerConfiguration(
         name = "restore",
@@ -123,8 +125,12 @@ public final class RestoreReconciler implements Reconciler<Restore> {
         String deadline = restore.getSpec().deadline();
         if (now().isAfter(Instant.parse(status.startTime()).plus(GoDuration.parse(deadline)))) {
             endTask(uid);
-            String last = failure.map(why -> "; the last attempt failed: " + why.message())
-                    .orElse("");
+            String last = failure.map(Explanation::message)
+                    .or(() -> StatusConditions.find(status.conditions(), Moorage.READY)
+                            .filter(ready -> RETRYING.equals(ready.getReason()))
+                            .map(Condition::getMessage))
+                    .map(message -> "; the last attempt failed: " + message)
+                    .orElse("; its events name earlier failures");
             return end(
                     restore,
                     status,
@@ -134,11 +140,11 @@ public final class RestoreReconciler implements Reconciler<Restore> {
             events.warning(restore, RETRYING, failure.get().message());
             return progress(restore, status, failure.get(), retryDelays.backOff(restore));
         }
-        CopyTask running = task.orElseGet(() -> start(restore, status.backupId() != null));
+        CopyTask running = task.orElseGet(() -> start(restore));
         return progress(restore, status, new Explanation("Restoring", running.progress()), running.pollInterval());
     }
 
-    private static boolean hasEnded(Restore restore) {
+    static boolean hasEnded(Restore restore) {
         return restore.getStatus() != null && restore.getStatus().completionTime() != null;
     }
 
@@ -146,15 +152,12 @@ public final class RestoreReconciler implements Reconciler<Restore> {
         return new Explanation(failure instanceof RefusedException ? REFUSED : RETRYING, CopyTasks.explain(failure));
     }
 
-    private CopyTask start(Restore restore, boolean isPrepared) {
+    private CopyTask start(Restore restore) {
         String uid = restore.getMetadata().getUid();
         return tasks.start(
                 uid,
-                onProgress -> results.put(
-                        uid,
-                        isPrepared
-                                ? steps.write(restore, report -> onProgress.accept(counts(report) + " so far"))
-                                : steps.prepare(restore)));
+                onProgress ->
+                        results.put(uid, steps.next(restore, report -> onProgress.accept(counts(report) + " so far"))));
     }
 
     private void endTask(String uid) {
@@ -166,11 +169,13 @@ public final class RestoreReconciler implements Reconciler<Restore> {
         if (result instanceof Prepared prepared) {
             status.backupId(prepared.backup().id())
                     .backupTime(prepared.backup().at().toString())
-                    .volumeUid(prepared.volumeUid())
-                    .undoSnapshot(prepared.undoSnapshot());
+                    .volumeUid(prepared.volumeUid());
+        } else if (result instanceof Snapshotted snapshot) {
+            status.undoSnapshot(snapshot.name());
+        }
+        if (!(result instanceof Written written)) {
             return progress(restore, status, new Explanation("Restoring", "has begun"), Duration.ofMillis(1));
         }
-        Written written = (Written) result;
         RestoreReport report = written.report();
         status.added(keys(report, Outcome.ADDED))
                 .overwritten(keys(report, Outcome.OVERWRITTEN))

@@ -16,16 +16,22 @@ import io.moorage.crds.Restore.RestoreStatus;
 import io.moorage.operator.backup.BackupState.NotReadyException;
 import io.moorage.operator.common.ClusterClients;
 import io.moorage.operator.common.CustomResources;
+import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * The two steps of a Restore. {@link #prepare} changes nothing; its result must be in the status before {@link #write} runs. Both may be
+ * The steps of a Restore: prepare, snapshot, write. The result of each must be in the status before the next one runs. All may be
  * repeated. They block, and throw {@link RefusedException} if another attempt must not be made. Thread-safe.
  */
 final class RestoreSteps {
+    private static final Comparator<Restore> OLDEST_FIRST = Comparator.comparing(
+                    (Restore restore) -> restore.getMetadata().getCreationTimestamp())
+            .thenComparing(restore -> restore.getMetadata().getName());
+
     private final KubernetesClient kubernetes;
     private final ClusterClients clients;
     private final RepositoryAccess repositories;
@@ -42,8 +48,9 @@ final class RestoreSteps {
     /** The result of a step. */
     sealed interface Result {}
 
-    /** @param undoSnapshot null in a dry run */
-    record Prepared(StoredBackup backup, String volumeUid, String undoSnapshot) implements Result {}
+    record Prepared(StoredBackup backup, String volumeUid) implements Result {}
+
+    record Snapshotted(String name) implements Result {}
 
     record Written(StoredBackup backup, RestoreReport report) implements Result {}
 
@@ -60,12 +67,30 @@ final class RestoreSteps {
         this.repositories = repositories;
     }
 
+    /** Runs the step that follows those in the status. */
+    Result next(Restore restore, Consumer<RestoreReport> onProgress)
+            throws IOException, InterruptedException, RefusedException, NotReadyException {
+        if (!isPrepared(restore)) {
+            return prepare(restore);
+        }
+        return restore.getStatus().undoSnapshot() == null && !restore.getSpec().dryRun()
+                ? snapshot(restore)
+                : write(restore, onProgress);
+    }
+
+    private static boolean isPrepared(Restore restore) {
+        return restore.getStatus() != null && restore.getStatus().backupId() != null;
+    }
+
     /** Checks the volume, and chooses the backup. */
-    Prepared prepare(Restore restore) throws IOException, RefusedException, NotReadyException {
+    private Prepared prepare(Restore restore) throws IOException, RefusedException, NotReadyException {
         RestoreSpec spec = restore.getSpec();
         Target target = target(restore);
-        String undo = spec.dryRun() ? null : "before-" + restore.getMetadata().getName();
-        if (undo != null
+        if (!spec.dryRun()) {
+            checkIsFirst(restore);
+        }
+        String undo = undoSnapshot(restore);
+        if (!spec.dryRun()
                 && target.store
                         .history()
                         .findSnapshot(undo, CallOptions.DEFAULT)
@@ -87,37 +112,67 @@ final class RestoreSteps {
             } catch (RepositoryException e) {
                 throw new RefusedException(e.getMessage());
             }
-            return new Prepared(backup, target.uid(), undo);
+            return new Prepared(backup, target.uid());
         }
     }
 
-    /** Creates the undo snapshot unless an earlier attempt has, and restores the backup that the status names. */
-    Written write(Restore restore, Consumer<RestoreReport> onProgress)
+    /** Refuses if another Restore still writes to the volume. The result would mix two backups, and both would report success. */
+    private void checkIsFirst(Restore restore) throws RefusedException {
+        for (Restore other : kubernetes
+                .resources(Restore.class)
+                .inNamespace(restore.getMetadata().getNamespace())
+                .list()
+                .getItems()) {
+            if (other.getSpec().volumeRef().equals(restore.getSpec().volumeRef())
+                    && !other.getSpec().dryRun()
+                    && !RestoreReconciler.hasEnded(other)
+                    && (isPrepared(other) || OLDEST_FIRST.compare(other, restore) < 0)) {
+                String name = other.getMetadata().getName();
+                throw new RefusedException("Restore " + name
+                        + " is still writing to this volume; wait for it, or stop it with `kubectl delete restores.moorage.io "
+                        + name + "`");
+            }
+        }
+    }
+
+    /** Creates the undo snapshot, unless an earlier attempt has. */
+    private Snapshotted snapshot(Restore restore) throws RefusedException, NotReadyException {
+        VolumeHistory history = target(restore).store.history();
+        String name = undoSnapshot(restore);
+        if (history.findSnapshot(name, CallOptions.DEFAULT).isEmpty()) {
+            history.createSnapshot(name, CallOptions.DEFAULT);
+        }
+        return new Snapshotted(name);
+    }
+
+    private static String undoSnapshot(Restore restore) {
+        return "before-" + restore.getMetadata().getName();
+    }
+
+    /** Restores the backup that the status names. */
+    private Written write(Restore restore, Consumer<RestoreReport> onProgress)
             throws IOException, InterruptedException, RefusedException, NotReadyException {
         RestoreSpec spec = restore.getSpec();
         RestoreStatus status = restore.getStatus();
         Target target = target(restore);
-        if (!target.uid().equals(status.volumeUid())) {
-            throw new RefusedException("Volume " + spec.volumeRef().name()
-                    + " was deleted and created again during the restore; make a new Restore");
-        }
         try (Repository repository = open(restore)) {
             StoredBackup backup = repository.backups().stream()
                     .filter(each -> each.id().equals(status.backupId()))
                     .findFirst()
                     .orElseThrow(() -> new RefusedException("the backup of " + status.backupTime()
                             + " was deleted during the restore; make a new Restore"));
-            long base = spec.dryRun() ? 0 : snapshot(target.store.history(), status.undoSnapshot());
+            long base = spec.dryRun() ? 0 : versionOf(target.store.history(), status.undoSnapshot());
             InPlaceRestore.Options options =
                     new InPlaceRestore.Options(prefix(spec), spec.delete(), spec.dryRun(), base);
             return new Written(backup, new InPlaceRestore(repository, backup, target.store, options, onProgress).run());
         }
     }
 
-    /** Returns the version of a snapshot, which it creates if it does not exist. */
-    private static long snapshot(VolumeHistory history, String name) {
-        return history.findSnapshot(name, CallOptions.DEFAULT)
-                .orElseGet(() -> history.createSnapshot(name, CallOptions.DEFAULT))
+    /** A snapshot that was made anew would have half of the restore, and make clients' writes look older than it. */
+    private static long versionOf(VolumeHistory history, String snapshot) throws RefusedException {
+        return history.findSnapshot(snapshot, CallOptions.DEFAULT)
+                .orElseThrow(() -> new RefusedException(
+                        "snapshot " + snapshot + " was deleted during the restore; make a new Restore for the rest"))
                 .pin()
                 .getVersion();
     }
@@ -140,7 +195,17 @@ final class RestoreSteps {
             throw new RefusedException("volume '" + name
                     + "' is a standby or otherwise read-only; restore at the primary site, or promote this one first");
         }
-        return new Target(state, store, stored);
+        if (stored.getSpec().getVersioning() == VersioningState.VERSIONING_STATE_SUSPENDED) {
+            throw new RefusedException(
+                    "volume '" + name
+                            + "' has suspended versioning, so each write would destroy a noncurrent version that no snapshot keeps; set spec.versioning: Enabled first");
+        }
+        Target target = new Target(state, store, stored);
+        if (isPrepared(restore) && !target.uid().equals(restore.getStatus().volumeUid())) {
+            throw new RefusedException(
+                    "Volume " + name + " was deleted and created again during the restore; make a new Restore");
+        }
+        return target;
     }
 
     private Repository open(Restore restore) throws IOException {

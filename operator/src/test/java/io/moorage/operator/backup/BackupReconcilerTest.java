@@ -259,6 +259,7 @@ class BackupReconcilerTest {
         limitEntries(photos, 2);
         restore("real", inPlace("photos"));
         assertThat(awaitRestore("real", "False CopyFailed").toString()).contains("of at most 2 entries");
+        assertRefused("second", inPlace("photos"), "Restore real is still writing");
         backup("newer", repository("backup-key"));
         awaitBackup("newer", "True Complete");
         restartOperator();
@@ -283,6 +284,12 @@ class BackupReconcilerTest {
         assertRefused("real", inPlace("photos"), "has run before");
         assertThat(photos.list("", "", "", 10, CallOptions.DEFAULT).getEntriesList())
                 .isEmpty();
+
+        limitEntries(photos, 1);
+        restore("unsafe", inPlace("photos"));
+        awaitRestore("unsafe", "False CopyFailed");
+        photos.history().deleteSnapshot("before-unsafe", CallOptions.DEFAULT);
+        assertThat(awaitRestore("unsafe", "False Refused").toString()).contains("was deleted during the restore");
 
         restore("late", inPlace("photos").source(new RestoreSource(repository("missing"), null, null, null)));
         awaitRestore("late", "False CopyFailed");
