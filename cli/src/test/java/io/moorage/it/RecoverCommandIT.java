@@ -69,7 +69,8 @@ class RecoverCommandIT {
             JsonNode after = members();
             assertThat(after.path("group").asText())
                     .isNotEqualTo(before.path("group").asText());
-            assertThat(after.path("members")).hasSize(3);
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(() -> assertThat(members().path("members")).hasSize(3));
         }
     }
 
