@@ -64,8 +64,6 @@ public final class ReplicationSender {
 
     /** @param maxLagMs duration of the {@linkplain WriteLeases write lease}; 0: clients can write at any lag */
     public record SendPolicy(boolean allowsMassDeletion, long maxLagMs) {
-        public static final SendPolicy DEFAULT = new SendPolicy(false, 0);
-
         private long heartbeatMs() {
             return maxLagMs == 0 ? HEARTBEAT.toMillis() : Math.min(HEARTBEAT.toMillis(), maxLagMs / 4);
         }
@@ -215,8 +213,7 @@ public final class ReplicationSender {
                         .filter(RoundTransfer::isReplicated)
                         .filter(target::canStore)
                         .isPresent());
-        // During a full copy, the former base says nothing about what this target has, and the target has granted no
-        // lease.
+        // During a full copy, the former base and lease say nothing about this target.
         ReplicationState sending = session.getIncoming().getBaseId() == 0 && own.hasBase()
                 ? replication.set(own.toBuilder().clearBase().clearLease().build())
                 : own;

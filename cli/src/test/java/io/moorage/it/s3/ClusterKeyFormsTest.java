@@ -246,9 +246,10 @@ class ClusterKeyFormsTest {
         StandbyTarget earlierRelease = new StandbyTarget((request, body) ->
                 site.call(request, body).toBuilder().clearKnowsKeyNames().build());
         assertThatThrownBy(() -> new ReplicationSender(S3Fixture.client(), volume.volume())
-                        .send(earlierRelease, SendPolicy.DEFAULT))
+                        .send(earlierRelease, new SendPolicy(false, 0)))
                 .hasMessageContaining("upgrade that site");
-        new ReplicationSender(S3Fixture.client(), volume.volume()).send(new StandbyTarget(site), SendPolicy.DEFAULT);
+        new ReplicationSender(S3Fixture.client(), volume.volume())
+                .send(new StandbyTarget(site), new SendPolicy(false, 0));
 
         for (VolumeStore copy : List.of(restored, standby)) {
             for (String key : objects.keySet()) {

@@ -65,6 +65,7 @@ import software.amazon.awssdk.services.s3.model.Tag;
 class SecondSiteTest {
     private static final CallOptions CALL = CallOptions.DEFAULT;
     private static final Precondition ALWAYS = Precondition.getDefaultInstance();
+    private static final SendPolicy ANY_LAG = new SendPolicy(false, 0);
     private static final int LARGE = 9 << 20;
     private static final AtomicInteger NAMES = new AtomicInteger();
 
@@ -328,7 +329,7 @@ class SecondSiteTest {
             }
             return connection(b).call(request, new ByteArrayInputStream(bytes));
         });
-        assertThatThrownBy(() -> sender(a).send(damaging, SendPolicy.DEFAULT)).hasMessageContaining("checksum");
+        assertThatThrownBy(() -> sender(a).send(damaging, ANY_LAG)).hasMessageContaining("checksum");
         assertThat(b.stat("kept", CALL)).isEmpty();
     }
 
@@ -363,23 +364,23 @@ class SecondSiteTest {
         TargetLocation location = new TargetLocation(
                 "s3://" + name(bucket), Optional.of(S3Fixture.endpoint().toString()), Optional.empty(), credentials());
         try (BucketMirror mirror = new BucketMirror(location.openS3(), name(bucket))) {
-            assertThatThrownBy(() -> sender(a).send(mirror, SendPolicy.DEFAULT))
+            assertThatThrownBy(() -> sender(a).send(mirror, ANY_LAG))
                     .hasMessageContaining("did not come from this volume");
             bucket.delete("foreign", ALWAYS, CALL);
-            sender(a).send(mirror, SendPolicy.DEFAULT);
+            sender(a).send(mirror, ANY_LAG);
             assertThat(state(a).getBase().getSkippedEntries()).isEqualTo(2);
             assertThat(TestFiles.get(bucket, "large", CALL)).isEqualTo(TestFiles.content("large", LARGE));
             assertThat(contents(bucket).get("a page+")).contains("text/html", "no-store", "k=v", "ada");
 
             a.delete("large", ALWAYS, CALL);
             a.delete("sealed", ALWAYS, CALL);
-            sender(a).send(mirror, SendPolicy.DEFAULT);
+            sender(a).send(mirror, ANY_LAG);
             assertThat(state(a).getBase().getSkippedEntries()).isEqualTo(1);
             assertThat(bucket.stat("large", CALL)).isEmpty();
 
             a.replication().update(own -> own.toBuilder().clearBase().build());
             a.delete("a page+", ALWAYS, CALL);
-            sender(a).send(mirror, SendPolicy.DEFAULT);
+            sender(a).send(mirror, ANY_LAG);
             assertThat(contents(bucket)).containsOnlyKeys(".moorage-replication", "kept");
         }
     }
@@ -434,7 +435,7 @@ class SecondSiteTest {
     }
 
     private SendResult send(VolumeStore from, VolumeStore to) throws Exception {
-        return sender(from).send(link(to), SendPolicy.DEFAULT);
+        return sender(from).send(link(to), ANY_LAG);
     }
 
     private StandbyTarget link(VolumeStore to) {

@@ -34,7 +34,8 @@ import java.util.stream.Stream;
  * </pre>
  *
  * <p>Invariants: the fence is 0 only in PRIMARY. A token is issued by a volume that is read-only, and fits one standby in one epoch. So
- * without force at most one site is writable; with force, if {@link WriteLeases} are in use. Only a volume that was declared a standby receives data, and never from an earlier epoch.
+ * without force at most one site is writable. {@link WriteLeases} extend that to forced promotions.
+ * Only a volume that was declared a standby receives data, and never from an earlier epoch.
  */
 public final class RoleChanges {
     private static final SecureRandom RANDOM = new SecureRandom();

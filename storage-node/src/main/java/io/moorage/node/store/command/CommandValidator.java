@@ -166,7 +166,6 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
-
         if (!keyNameOf(command).isEmpty()
                 || command.getAppend().getPrecondition().hasHasAttribute()) {
             return EntryEncryption.FORMAT;
