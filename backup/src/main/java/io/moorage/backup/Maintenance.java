@@ -82,7 +82,7 @@ public final class Maintenance {
      * Does the daily work on a target that refuses deletions: extends object locks and verifies. A shared lock is enough.
      *
      * @param refusal why the exclusive lock was not taken
-     * @return a description of what was not done, and of the damage if there is any
+     * @return a message with the result of the verification, and the reasons for each skipped step
      */
     public String runWithoutDeleting(RetainedException refusal, Instant previous, Instant now, int verifyDays)
             throws IOException {

@@ -77,7 +77,7 @@ final class RepositoryLock implements AutoCloseable {
         try {
             target.delete(DIRECTORY + "/" + files.write(DIRECTORY, LockFile.of(Instant.EPOCH, false)));
         } catch (RetainedException e) {
-            // Every backup reads all lock files, so those whose retention has ended must go.
+            // Deletes expired lock files once their retention has ended, because every backup reads them all.
             for (String other : target.list(DIRECTORY)) {
                 String path = DIRECTORY + "/" + other;
                 if (files.read(path, LockFile.class)
