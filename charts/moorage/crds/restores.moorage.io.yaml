@@ -323,14 +323,12 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: "Writes the files of a backup that differ into an existing Volume, once. Each file is replaced atomically; the restore as a whole is not atomic. The former state stays as the snapshot before-NAME. Deleting the Restore stops it, and undoes nothing."
+        description: Deprecated. moorage.io/v1beta1 has the same fields and describes them.
         properties:
           spec:
-            description: Desired state.
             properties:
               deadline:
                 default: 24h
-                description: "Time after which an incomplete Restore is given up. Defaults to 24h. Must be a duration from 1m to 720h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -338,33 +336,25 @@ spec:
                   rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('720h')"
               delete:
                 default: false
-                description: "Whether to delete the files below source.prefix that the backup does not have. They are deleted last, and only if the backup has no damage and lacks no files. Defaults to false."
                 type: boolean
               dryRun:
                 default: false
-                description: "If true, the status lists what would change, and the volume stays as it is. Defaults to false."
                 type: boolean
               source:
-                description: "Which backup to restore, and which part of it."
                 properties:
                   at:
-                    description: "Time of the wanted state in RFC 3339, such as 2026-12-24T18:00:00Z. The latest backup that is not newer is restored. If omitted, the latest."
                     maxLength: 40
                     minLength: 1
                     pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$"
                     type: string
                   prefix:
-                    description: "Only entries whose keys begin with this are restored, such as docs/."
                     maxLength: 1024
                     type: string
                   repository:
-                    description: Where the backup is.
                     properties:
                       credentialsSecretRef:
-                        description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// serviceAccountKey, or those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory, or for gs:// with workload identity."
                         properties:
                           name:
-                            description: Name of the resource. It is in the same namespace.
                             maxLength: 253
                             minLength: 1
                             pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
@@ -373,16 +363,13 @@ spec:
                         - name
                         type: object
                       endpoint:
-                        description: "URL of the object store. If omitted, Amazon S3 is used for s3://, Google Cloud Storage for gs://, and https://ACCOUNT.blob.core.windows.net for azblob://."
                         maxLength: 512
                         minLength: 1
                         pattern: "^https?://[!-~]+$"
                         type: string
                       keySecretRef:
-                        description: "Secret with the entry key: the password that encrypts the backups, a long random text. Keep a copy outside of the cluster: without it, the backups cannot be decrypted."
                         properties:
                           name:
-                            description: Name of the resource. It is in the same namespace.
                             maxLength: 253
                             minLength: 1
                             pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
@@ -391,12 +378,10 @@ spec:
                         - name
                         type: object
                       region:
-                        description: Region of the bucket. Required by some object stores.
                         maxLength: 64
                         minLength: 1
                         type: string
                       url:
-                        description: "Where the backups are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. The repository is created if there is none. The program restic can read it too."
                         maxLength: 1024
                         minLength: 1
                         pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
@@ -406,7 +391,6 @@ spec:
                     - url
                     type: object
                   volume:
-                    description: "Name of the volume that was saved. If omitted, the name of the Volume that is restored."
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -414,10 +398,8 @@ spec:
                 - repository
                 type: object
               volumeRef:
-                description: "Volume to write to. It must exist already, and must not be a standby."
                 properties:
                   name:
-                    description: Name of the resource. It is in the same namespace.
                     maxLength: 253
                     minLength: 1
                     pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
@@ -433,59 +415,45 @@ spec:
             - message: "cannot be changed: make a new Restore"
               rule: self == oldSelf
           status:
-            description: "Observed state, written by the operator."
             properties:
               added:
-                description: Keys that the volume lacked.
                 properties:
                   count:
-                    description: Number of keys.
                     type: integer
                   keys:
-                    description: Up to 1000 of the keys; fewer if they are long.
                     items:
                       type: string
                     type: array
                 type: object
               backupId:
-                description: Id of the backup that was chosen.
                 type: string
               backupTime:
-                description: Time of the state in that backup.
                 format: date-time
                 type: string
               completionTime:
-                description: "When the restore ended, with or without success. It does not run again."
                 format: date-time
                 type: string
               conditions:
-                description: Conditions of the types Ready (it ended without errors) and Progressing (it has not ended).
                 items:
                   properties:
                     lastTransitionTime:
-                      description: When the status of the condition last changed.
                       format: date-time
                       type: string
                     message:
-                      description: "Why the condition has its status: a sentence, for people."
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: metadata.generation of the spec to which the condition refers.
                       type: integer
                     reason:
-                      description: "Why the condition has its status: one word, for programs."
                       pattern: "^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$"
                       type: string
                     status:
-                      description: "True, False or Unknown."
                       enum:
                       - "True"
                       - "False"
                       - Unknown
                       type: string
                     type:
-                      description: "Ready, Progressing or Degraded."
                       type: string
                   required:
                   - lastTransitionTime
@@ -499,68 +467,51 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               deleted:
-                description: "Keys that the backup does not have, if spec.delete is true."
                 properties:
                   count:
-                    description: Number of keys.
                     type: integer
                   keys:
-                    description: Up to 1000 of the keys; fewer if they are long.
                     items:
                       type: string
                     type: array
                 type: object
               failed:
-                description: "Keys that are damaged in the backup, or protected by an object lock. A damaged directory is shown as DIRECTORY/*."
                 properties:
                   count:
-                    description: Number of keys.
                     type: integer
                   keys:
-                    description: Up to 1000 of the keys; fewer if they are long.
                     items:
                       type: string
                     type: array
                 type: object
               observedGeneration:
-                description: metadata.generation of the spec that the operator processed last.
                 type: integer
               overwritten:
-                description: Keys whose content or properties differed from the backup.
                 properties:
                   count:
-                    description: Number of keys.
                     type: integer
                   keys:
-                    description: Up to 1000 of the keys; fewer if they are long.
                     items:
                       type: string
                     type: array
                 type: object
               skipped:
-                description: "Keys that were left alone, because they have a lease or a client changed them during the restore."
                 properties:
                   count:
-                    description: Number of keys.
                     type: integer
                   keys:
-                    description: Up to 1000 of the keys; fewer if they are long.
                     items:
                       type: string
                     type: array
                 type: object
               startTime:
-                description: When the restore started.
                 format: date-time
                 type: string
               unchanged:
-                description: Number of keys that were equal to the backup already.
                 type: integer
               undoSnapshot:
-                description: Name of the snapshot that is created before the first write. It stays until you delete it. Absent in a dry run.
                 type: string
               volumeUid:
-                description: UID of the Volume. A later Volume of the same name is not written to.
                 type: string
             type: object
         required:

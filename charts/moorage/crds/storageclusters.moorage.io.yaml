@@ -731,7 +731,7 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
                                               type: string
@@ -749,7 +749,7 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
                                       type: object
@@ -781,7 +781,7 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
                                               type: string
@@ -799,7 +799,7 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
                                       type: object
@@ -843,7 +843,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -862,7 +862,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
@@ -924,7 +924,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -943,7 +943,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
@@ -1110,7 +1110,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -1129,7 +1129,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
@@ -1358,7 +1358,7 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
                                               type: string
@@ -1376,7 +1376,7 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
                                       type: object
@@ -1408,7 +1408,7 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
                                               type: string
@@ -1426,7 +1426,7 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
                                       type: object
@@ -1470,7 +1470,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -1489,7 +1489,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
@@ -1551,7 +1551,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -1570,7 +1570,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
@@ -1737,7 +1737,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -1756,7 +1756,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
@@ -3486,7 +3486,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -3504,7 +3504,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                   type: object
@@ -3536,7 +3536,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -3554,7 +3554,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                   type: object
@@ -3598,7 +3598,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
@@ -3617,7 +3617,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
@@ -3679,7 +3679,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
@@ -3698,7 +3698,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
@@ -3865,7 +3865,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
@@ -3884,7 +3884,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
@@ -4113,7 +4113,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -4131,7 +4131,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                   type: object
@@ -4163,7 +4163,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -4181,7 +4181,7 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                   type: object
@@ -4225,7 +4225,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
@@ -4244,7 +4244,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
@@ -4306,7 +4306,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
@@ -4325,7 +4325,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
@@ -4492,7 +4492,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
@@ -4511,7 +4511,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
@@ -5718,6 +5718,9 @@ spec:
                   endpoint:
                     description: "URL of the REST API inside of the Kubernetes cluster. In a local cluster, URL on this machine."
                     type: string
+                  externalEndpoint:
+                    description: URL of the REST API from outside of Kubernetes. Absent until the Service has a load balancer or an external IP address.
+                    type: string
                   readyReplicas:
                     description: Number of API servers that are ready.
                     type: integer
@@ -5943,6 +5946,10 @@ spec:
                 description: "When the last storage node finished its latest scrub: all data had been verified by then. Absent if a node is scrubbing or never has."
                 format: date-time
                 type: string
+              logicalBytes:
+                description: "What users stored: the sum of the sizes of all entries of all Volumes, without replication, in bytes."
+                format: int64
+                type: integer
               nodes:
                 description: State of each storage node.
                 items:
@@ -6162,32 +6169,26 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: "A cluster of storage nodes, which replicate data by Raft groups, and of API servers (REST, S3, key-value) in front of them. Volumes refer to it."
+        description: Deprecated. moorage.io/v1beta1 has the same fields and describes them.
         properties:
           spec:
-            description: Desired state.
             properties:
               api:
                 default: {}
-                description: API servers in front of the storage nodes.
                 properties:
                   autoscaling:
-                    description: "Lets a HorizontalPodAutoscaler choose the number of API servers. If omitted, replicas is the number."
                     properties:
                       maxReplicas:
-                        description: Maximal number of API servers. From 1 to 100.
                         maximum: 100
                         minimum: 1
                         type: integer
                       minReplicas:
                         default: 2
-                        description: Minimal number of API servers. Defaults to 2. From 1 to 100. Must not be above maxReplicas.
                         maximum: 100
                         minimum: 1
                         type: integer
                       targetCpuPercent:
                         default: 75
-                        description: "Average CPU use, in percent of the requested CPU, above which API servers are added. Defaults to 75. From 10 to 100."
                         maximum: 100
                         minimum: 10
                         type: integer
@@ -6199,39 +6200,32 @@ spec:
                       message: must not be above maxReplicas
                       rule: self.minReplicas <= self.maxReplicas
                   oidc:
-                    description: OpenID Connect issuers whose tokens are accepted. spec.subjects of a StorageUser lists the identities that sign in as that user. API servers apply a change without a restart. At most 16 items. Different issuers need different prefixes.
                     items:
                       properties:
                         audience:
-                          description: "Value that the claim aud of a token must contain, usually the client id."
                           maxLength: 253
                           minLength: 1
                           type: string
                         caConfigMap:
-                          description: "ConfigMap in the same namespace whose entry ca.crt holds the CA of the issuer's certificate. If omitted, the public CAs are trusted."
                           maxLength: 253
                           minLength: 1
                           pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
                           type: string
                         groupsClaim:
                           default: groups
-                          description: Claim with the list of the user's groups. Defaults to groups.
                           maxLength: 253
                           minLength: 1
                           type: string
                         issuer:
-                          description: "URL of the issuer, as in the claim iss. The issuer publishes its keys below it, at /.well-known/openid-configuration."
                           maxLength: 512
                           minLength: 1
                           pattern: "^https://[!-~]+$"
                           type: string
                         prefix:
-                          description: "Prefix for the names of this issuer's users and groups, such as partners:. spec.subjects of StorageUsers must include it. Different issuers need different prefixes, because each could issue the names of another."
                           maxLength: 63
                           type: string
                         usernameClaim:
                           default: sub
-                          description: Claim with the name of the user. Defaults to sub.
                           maxLength: 253
                           minLength: 1
                           type: string
@@ -6249,13 +6243,10 @@ spec:
                       rule: "self.all(a, self.all(b, a.issuer == b.issuer || (has(a.prefix) ? a.prefix : '') != (has(b.prefix) ? b.prefix : '')))"
                   placement:
                     default: {}
-                    description: Machines on which the API servers run.
                     properties:
                       affinity:
-                        description: "Affinity, as affinity of a pod (kubectl explain pod.spec.affinity). The rule of antiAffinity is added to it."
                         properties:
                           nodeAffinity:
-                            description: "Selects machines by their labels: see kubectl explain pod.spec.affinity.nodeAffinity."
                             properties:
                               preferredDuringSchedulingIgnoredDuringExecution:
                                 items:
@@ -6329,7 +6320,6 @@ spec:
                                 type: object
                             type: object
                           podAffinity:
-                            description: "Selects machines on which certain pods run: see kubectl explain pod.spec.affinity.podAffinity."
                             properties:
                               preferredDuringSchedulingIgnoredDuringExecution:
                                 items:
@@ -6456,7 +6446,6 @@ spec:
                                 type: array
                             type: object
                           podAntiAffinity:
-                            description: "Selects machines on which certain pods do not run: see kubectl explain pod.spec.affinity.podAntiAffinity."
                             properties:
                               preferredDuringSchedulingIgnoredDuringExecution:
                                 items:
@@ -6585,7 +6574,6 @@ spec:
                         type: object
                       antiAffinity:
                         default: Preferred
-                        description: "Whether two of these pods may run on the same machine. Required: never; a pod without a machine stays Pending. Preferred: only if no other machine is free. None: yes. Defaults to Preferred."
                         enum:
                         - None
                         - Preferred
@@ -6594,37 +6582,28 @@ spec:
                       nodeSelector:
                         additionalProperties:
                           type: string
-                        description: "Labels that a machine must have, as nodeSelector of a pod."
                         maxProperties: 64
                         type: object
                       tolerations:
-                        description: "Taints that the pods tolerate, as tolerations of a pod. At most 64 items."
                         items:
                           properties:
                             effect:
-                              description: "NoSchedule, PreferNoSchedule or NoExecute. If omitted, every effect matches."
                               type: string
                             key:
-                              description: "Key of the taint. If omitted, with operator Exists, every taint matches."
                               type: string
                             operator:
-                              description: "Exists, or Equal (the default)."
                               type: string
                             tolerationSeconds:
-                              description: "How long the pod stays on the machine, with effect NoExecute, in seconds. If omitted, forever."
                               type: integer
                             value:
-                              description: "Value of the taint, with operator Equal."
                               type: string
                           type: object
                         maxItems: 64
                         type: array
                       topologySpreadConstraints:
-                        description: "How the pods spread over failure domains, as topologySpreadConstraints of a pod. If omitted, evenly over the zones of zoneKey, as far as possible. A constraint without labelSelector selects these pods of this cluster. At most 16 items."
                         items:
                           properties:
                             labelSelector:
-                              description: "Pods that are counted. If omitted, these pods of this cluster."
                               properties:
                                 matchExpressions:
                                   items:
@@ -6645,27 +6624,20 @@ spec:
                                   type: object
                               type: object
                             matchLabelKeys:
-                              description: Keys of pod labels whose values are added to labelSelector.
                               items:
                                 type: string
                               type: array
                             maxSkew:
-                              description: Maximal difference between the numbers of pods in two domains.
                               type: integer
                             minDomains:
-                              description: Minimal number of domains.
                               type: integer
                             nodeAffinityPolicy:
-                              description: Honor or Ignore the pod's node affinity when domains are counted.
                               type: string
                             nodeTaintsPolicy:
-                              description: Honor or Ignore taints when domains are counted.
                               type: string
                             topologyKey:
-                              description: Label of machines. Machines with the same value are one domain.
                               type: string
                             whenUnsatisfiable:
-                              description: "DoNotSchedule, or ScheduleAnyway."
                               type: string
                           required:
                           - maxSkew
@@ -6676,22 +6648,18 @@ spec:
                         type: array
                       zoneKey:
                         default: topology.kubernetes.io/zone
-                        description: "Label of Kubernetes nodes that names their zone (failure domain). Pods are spread over as many zones as possible, and so are the replicas of each group. Defaults to topology.kubernetes.io/zone."
                         maxLength: 317
                         minLength: 1
                         type: string
                     type: object
                   podTemplate:
-                    description: "Additions to the pods of the API servers, in the form of a pod template of Kubernetes. A change replaces one API server after the other."
                     properties:
                       metadata:
                         default: {}
-                        description: Labels and annotations of the pods.
                         properties:
                           annotations:
                             additionalProperties:
                               type: string
-                            description: "Annotations of the pods, in addition to those of the operator. Leave out moorage.io/*: the operator sets them."
                             maxProperties: 64
                             type: object
                             x-kubernetes-validations:
@@ -6700,7 +6668,6 @@ spec:
                           labels:
                             additionalProperties:
                               type: string
-                            description: "Labels of the pods, in addition to those of the operator. Leave out moorage.io/* and app.kubernetes.io/name, instance, component and managed-by: the operator sets them."
                             maxProperties: 64
                             type: object
                             x-kubernetes-validations:
@@ -6709,10 +6676,8 @@ spec:
                         type: object
                       spec:
                         default: {}
-                        description: "Additions to the spec of the pods: see kubectl explain pod.spec."
                         properties:
                           containers:
-                            description: "Additions to the container of Moorage, which is called storage-node or api-server, and further containers beside it. At most 16 items. The container storage-node or api-server can get env, envFrom, volumeMounts and securityContext only: for the rest, use spec.image, resources and config. Leave out JAVA_TOOL_OPTIONS and MOORAGE_*: use JDK_JAVA_OPTIONS for options of Java, and spec.config for settings. Mount the volume elsewhere: /, /tmp, /app, /etc/moorage* and /var/lib/moorage hold files of Moorage."
                             items:
                               properties:
                                 args:
@@ -6764,9 +6729,6 @@ spec:
                                               containerName:
                                                 type: string
                                               divisor:
-                                                anyOf:
-                                                - type: integer
-                                                - type: string
                                                 pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                                 x-kubernetes-int-or-string: true
                                               resource:
@@ -6839,10 +6801,7 @@ spec:
                                             path:
                                               type: string
                                             port:
-                                              anyOf:
-                                              - type: integer
-                                              - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
                                               type: string
@@ -6857,10 +6816,7 @@ spec:
                                             host:
                                               type: string
                                             port:
-                                              anyOf:
-                                              - type: integer
-                                              - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
                                       type: object
@@ -6889,10 +6845,7 @@ spec:
                                             path:
                                               type: string
                                             port:
-                                              anyOf:
-                                              - type: integer
-                                              - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
                                               type: string
@@ -6907,10 +6860,7 @@ spec:
                                             host:
                                               type: string
                                             port:
-                                              anyOf:
-                                              - type: integer
-                                              - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
                                       type: object
@@ -6951,10 +6901,7 @@ spec:
                                         path:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -6970,10 +6917,7 @@ spec:
                                         host:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
@@ -7032,10 +6976,7 @@ spec:
                                         path:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -7051,10 +6992,7 @@ spec:
                                         host:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
@@ -7074,7 +7012,6 @@ spec:
                                 resources:
                                   properties:
                                     claims:
-                                      description: Claims of dynamic resource allocation that the container uses.
                                       items:
                                         properties:
                                           name:
@@ -7085,21 +7022,13 @@ spec:
                                       type: array
                                     limits:
                                       additionalProperties:
-                                        anyOf:
-                                        - type: integer
-                                        - type: string
                                         pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                         x-kubernetes-int-or-string: true
-                                      description: "Maximal use of the container, such as memory: 2Gi."
                                       type: object
                                     requests:
                                       additionalProperties:
-                                        anyOf:
-                                        - type: integer
-                                        - type: string
                                         pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                         x-kubernetes-int-or-string: true
-                                      description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                                       type: object
                                   type: object
                                 restartPolicy:
@@ -7218,10 +7147,7 @@ spec:
                                         path:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -7237,10 +7163,7 @@ spec:
                                         host:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
@@ -7305,7 +7228,6 @@ spec:
                             - message: "mount the volume elsewhere: /, /tmp, /app, /etc/moorage* and /var/lib/moorage hold files of Moorage"
                               rule: "self.all(c, !(c.name == 'storage-node' || c.name == 'api-server') || !has(c.volumeMounts) || c.volumeMounts.all(m, m.mountPath != '/' && m.mountPath != '/tmp' && !m.mountPath.startsWith('/app') && !m.mountPath.startsWith('/etc/moorage') && !m.mountPath.startsWith('/var/lib/moorage')))"
                           dnsConfig:
-                            description: DNS servers and options in addition to those of Kubernetes.
                             properties:
                               nameservers:
                                 items:
@@ -7326,7 +7248,6 @@ spec:
                                 type: array
                             type: object
                           hostAliases:
-                            description: Additional entries of the pods' /etc/hosts. At most 64 items.
                             items:
                               properties:
                                 hostnames:
@@ -7339,7 +7260,6 @@ spec:
                             maxItems: 64
                             type: array
                           initContainers:
-                            description: Containers that run before the others. At most 16 items.
                             items:
                               properties:
                                 args:
@@ -7391,9 +7311,6 @@ spec:
                                               containerName:
                                                 type: string
                                               divisor:
-                                                anyOf:
-                                                - type: integer
-                                                - type: string
                                                 pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                                 x-kubernetes-int-or-string: true
                                               resource:
@@ -7466,10 +7383,7 @@ spec:
                                             path:
                                               type: string
                                             port:
-                                              anyOf:
-                                              - type: integer
-                                              - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
                                               type: string
@@ -7484,10 +7398,7 @@ spec:
                                             host:
                                               type: string
                                             port:
-                                              anyOf:
-                                              - type: integer
-                                              - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
                                       type: object
@@ -7516,10 +7427,7 @@ spec:
                                             path:
                                               type: string
                                             port:
-                                              anyOf:
-                                              - type: integer
-                                              - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
                                               type: string
@@ -7534,10 +7442,7 @@ spec:
                                             host:
                                               type: string
                                             port:
-                                              anyOf:
-                                              - type: integer
-                                              - type: string
-                                              pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                              pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
                                       type: object
@@ -7578,10 +7483,7 @@ spec:
                                         path:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -7597,10 +7499,7 @@ spec:
                                         host:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
@@ -7659,10 +7558,7 @@ spec:
                                         path:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -7678,10 +7574,7 @@ spec:
                                         host:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
@@ -7701,7 +7594,6 @@ spec:
                                 resources:
                                   properties:
                                     claims:
-                                      description: Claims of dynamic resource allocation that the container uses.
                                       items:
                                         properties:
                                           name:
@@ -7712,21 +7604,13 @@ spec:
                                       type: array
                                     limits:
                                       additionalProperties:
-                                        anyOf:
-                                        - type: integer
-                                        - type: string
                                         pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                         x-kubernetes-int-or-string: true
-                                      description: "Maximal use of the container, such as memory: 2Gi."
                                       type: object
                                     requests:
                                       additionalProperties:
-                                        anyOf:
-                                        - type: integer
-                                        - type: string
                                         pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                         x-kubernetes-int-or-string: true
-                                      description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                                       type: object
                                   type: object
                                 restartPolicy:
@@ -7845,10 +7729,7 @@ spec:
                                         path:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -7864,10 +7745,7 @@ spec:
                                         host:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
@@ -7926,22 +7804,18 @@ spec:
                             maxItems: 16
                             type: array
                           priorityClassName:
-                            description: PriorityClass of the pods.
                             maxLength: 253
                             minLength: 1
                             type: string
                           runtimeClassName:
-                            description: RuntimeClass of the pods.
                             maxLength: 253
                             minLength: 1
                             type: string
                           schedulerName:
-                            description: "Scheduler of the pods. If omitted, that of Kubernetes."
                             maxLength: 253
                             minLength: 1
                             type: string
                           securityContext:
-                            description: "Replaces the security context that the operator gives to the pods, as a whole. {} leaves user and groups to the platform."
                             properties:
                               appArmorProfile:
                                 properties:
@@ -8008,7 +7882,6 @@ spec:
                                 type: object
                             type: object
                           volumes:
-                            description: "Volumes that the containers below mount. At most 32 items. Rename the volume: config, data, tls, server-tls, s3-encryption-keys and tmp are volumes of the operator."
                             items:
                               properties:
                                 awsElasticBlockStore:
@@ -8141,9 +8014,6 @@ spec:
                                               containerName:
                                                 type: string
                                               divisor:
-                                                anyOf:
-                                                - type: integer
-                                                - type: string
                                                 pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                                 x-kubernetes-int-or-string: true
                                               resource:
@@ -8157,9 +8027,6 @@ spec:
                                     medium:
                                       type: string
                                     sizeLimit:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
                                       pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                       x-kubernetes-int-or-string: true
                                   type: object
@@ -8268,21 +8135,13 @@ spec:
                                               properties:
                                                 limits:
                                                   additionalProperties:
-                                                    anyOf:
-                                                    - type: integer
-                                                    - type: string
                                                     pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                                     x-kubernetes-int-or-string: true
-                                                  description: "Maximal use of the container, such as memory: 2Gi."
                                                   type: object
                                                 requests:
                                                   additionalProperties:
-                                                    anyOf:
-                                                    - type: integer
-                                                    - type: string
                                                     pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                                     x-kubernetes-int-or-string: true
-                                                  description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                                                   type: object
                                               type: object
                                             selector:
@@ -8542,9 +8401,6 @@ spec:
                                                         containerName:
                                                           type: string
                                                         divisor:
-                                                          anyOf:
-                                                          - type: integer
-                                                          - type: string
                                                           pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                                           x-kubernetes-int-or-string: true
                                                         resource:
@@ -8726,15 +8582,12 @@ spec:
                       rule: "!has(self.spec) || !has(self.spec.containers) || self.spec.containers.all(c, has(c.image) || c.name == 'api-server')"
                   replicas:
                     default: 2
-                    description: Number of API servers. Ignored if autoscaling is set. Defaults to 2. From 0 to 100.
                     maximum: 100
                     minimum: 0
                     type: integer
                   resources:
-                    description: "CPU and memory of each API server, as resources of a container. If omitted, it requests 100m CPU and 768Mi memory, with a limit of 768Mi memory."
                     properties:
                       claims:
-                        description: Claims of dynamic resource allocation that the container uses.
                         items:
                           properties:
                             name:
@@ -8745,42 +8598,30 @@ spec:
                         type: array
                       limits:
                         additionalProperties:
-                          anyOf:
-                          - type: integer
-                          - type: string
                           pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                           x-kubernetes-int-or-string: true
-                        description: "Maximal use of the container, such as memory: 2Gi."
                         type: object
                       requests:
                         additionalProperties:
-                          anyOf:
-                          - type: integer
-                          - type: string
                           pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                           x-kubernetes-int-or-string: true
-                        description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                         type: object
                     type: object
                   service:
                     default: {}
-                    description: Service in front of the API servers.
                     properties:
                       annotations:
                         additionalProperties:
                           type: string
-                        description: "Annotations of the Service, for example for the load balancer of a cloud."
                         maxProperties: 64
                         type: object
                       port:
                         default: 8000
-                        description: Port of the REST API. S3 uses port 9000. Defaults to 8000. From 1 to 65535.
                         maximum: 65535
                         minimum: 1
                         type: integer
                       type:
                         default: ClusterIP
-                        description: "Type of the Service. ClusterIP: reachable only inside of the Kubernetes cluster. NodePort: by a port of every machine. LoadBalancer: by a load balancer of the cloud. Defaults to ClusterIP."
                         enum:
                         - ClusterIP
                         - LoadBalancer
@@ -8788,10 +8629,8 @@ spec:
                         type: string
                     type: object
                   tls:
-                    description: "Certificate for HTTPS. If omitted, one of the cluster's own CA."
                     properties:
                       secretName:
-                        description: "Secret of the type kubernetes.io/tls in the same namespace with the entries tls.crt and tls.key, for example of cert-manager. API servers apply a change without a restart."
                         maxLength: 253
                         minLength: 1
                         pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
@@ -8800,42 +8639,35 @@ spec:
                     - secretName
                     type: object
                   trustedProxies:
-                    description: "Addresses of reverse proxies, as CIDR ranges or single addresses, whose headers Forwarded and X-Forwarded-* name the client. If omitted, these headers are ignored. At most 64 items."
                     items:
                       pattern: "^[0-9a-fA-F.:]{2,45}(/[0-9]{1,3})?$"
                       type: string
                     maxItems: 64
                     type: array
                   webhookNetworks:
-                    description: "Private networks to which webhooks may deliver, as CIDR ranges or single addresses, such as 10.0.0.0/8. If omitted, webhooks reach public addresses only."
                     items:
                       type: string
                     type: array
                 type: object
               autoscaling:
-                description: "Changes spec.nodes automatically by the use of disk space. If omitted, spec.nodes changes only by hand. A group cannot have more replicas than autoscaling.minNodes: raise minNodes or lower replicas."
                 properties:
                   coolDown:
                     default: 30m
-                    description: "Minimal time between two changes of the number of nodes. Defaults to 30m. Must be a duration from 1m to 168h, such as 30m."
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
                     - message: "must be a duration from 1m to 168h, such as 30m"
                       rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('168h')"
                   maxNodes:
-                    description: Maximal number of storage nodes. From 1 to 100.
                     maximum: 100
                     minimum: 1
                     type: integer
                   minNodes:
-                    description: Minimal number of storage nodes. From 1 to 100. Must not be above maxNodes.
                     maximum: 100
                     minimum: 1
                     type: integer
                   targetUsedPercent:
                     default: 70
-                    description: "Use of the cluster's disk space, in percent, above which a storage node is added. A node is removed if the others would then stay 20 percentage points below it. Defaults to 70. From 10 to 95."
                     maximum: 95
                     minimum: 10
                     type: integer
@@ -8848,14 +8680,11 @@ spec:
                   message: must not be above maxNodes
                   rule: self.minNodes <= self.maxNodes
               coldStores:
-                description: Object stores to which Volumes of this cluster may move cold data. Removing one recalls its data. At most 16 items. Each cold store needs its own name.
                 items:
                   properties:
                     credentialsSecretRef:
-                      description: "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or for gs:// with workload identity."
                       properties:
                         name:
-                          description: Name of the resource. It is in the same namespace.
                           maxLength: 253
                           minLength: 1
                           pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
@@ -8864,24 +8693,20 @@ spec:
                       - name
                       type: object
                     endpoint:
-                      description: "URL of the object store, if it is not Amazon's, Google's or Microsoft's. Changing it moves no data."
                       maxLength: 512
                       minLength: 1
                       pattern: "^https?://[!-~]+$"
                       type: string
                     name:
-                      description: Name by which Volumes refer to the store.
                       maxLength: 63
                       minLength: 1
                       pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
                       type: string
                     region:
-                      description: Region of the bucket. Required by some object stores.
                       maxLength: 64
                       minLength: 1
                       type: string
                     url:
-                      description: "Where the objects are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. With another name or url it is another store, and the data moves."
                       maxLength: 1024
                       minLength: 1
                       pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
@@ -8898,23 +8723,19 @@ spec:
               config:
                 additionalProperties:
                   type: string
-                description: "Settings of the storage nodes, by their key in the configuration file, such as raft.election-timeout. A change restarts the nodes as updateStrategy says. Leave out node.*, network.*, tls.* and storage.directory: the operator sets them."
                 maxProperties: 64
                 type: object
                 x-kubernetes-validations:
                 - message: "leave out node.*, network.*, tls.* and storage.directory: the operator sets them"
                   rule: "self.all(key, !key.startsWith('node.') && !key.startsWith('network.') && !key.startsWith('tls.') && key != 'storage.directory')"
               groups:
-                description: "Number of Raft groups for each replication factor. If omitted, there are as many groups as nodes, at most 12, with 3 replicas each, or with 1 replica if there are fewer than 3 nodes. At most 4 items. A group cannot have more replicas than the cluster has nodes: raise spec.nodes or lower replicas."
                 items:
                   properties:
                     count:
-                      description: "Number of groups. More groups spread volumes and leaders better, but each costs its members threads, memory and heartbeats even when idle. When the number is lowered, groups that hold no volume are removed after the extents in them have moved; the others stay. From 1 to 64."
                       maximum: 64
                       minimum: 1
                       type: integer
                     replicas:
-                      description: "Replicas of each group, each on another storage node. 3 tolerate the loss of 1 node, 5 of 2. An even number would tolerate no more than the odd number below it. From 1 to 7. Must be odd: 1, 3, 5 or 7."
                       maximum: 7
                       minimum: 1
                       type: integer
@@ -8931,25 +8752,21 @@ spec:
                 - replicas
                 x-kubernetes-list-type: map
               image:
-                description: "Container image of the storage nodes and API servers. If omitted, the image that belongs to the operator's version."
                 maxLength: 512
                 minLength: 1
                 pattern: "^[!-~]+$"
                 type: string
               imagePullPolicy:
                 default: IfNotPresent
-                description: "When to pull the image, as imagePullPolicy of a container. Defaults to IfNotPresent."
                 enum:
                 - Always
                 - IfNotPresent
                 - Never
                 type: string
               imagePullSecrets:
-                description: Secrets in the same namespace with credentials for pulling the image. At most 16 items.
                 items:
                   properties:
                     name:
-                      description: Name of the Secret.
                       type: string
                   required:
                   - name
@@ -8961,24 +8778,20 @@ spec:
                 x-kubernetes-list-type: map
               keepDeletedFor:
                 default: 24h
-                description: "How long the storage nodes keep the data of a Volume or Snapshot that was deleted. Until then a new Volume of the same name adopts the data. Applies to Volumes with deletionPolicy Delete; with Retain the data stays. 0s deletes it at once. Defaults to 24h. Must be a duration from 0s to 8760h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
                 - message: "must be a duration from 0s to 8760h, such as 24h"
                   rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('0s') && duration(self) <= duration('8760h')"
               maintenance:
-                description: "Storage nodes under maintenance: cordoned or drained. At most 100 items."
                 items:
                   properties:
                     mode:
-                      description: "Cordon: the node gets no new replicas and transfers its leaderships. Drain: its replicas are moved to other nodes as well."
                       enum:
                       - Cordon
                       - Drain
                       type: string
                     node:
-                      description: Name of the storage node and of its pod.
                       maxLength: 63
                       minLength: 1
                       pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
@@ -8994,23 +8807,18 @@ spec:
                 x-kubernetes-list-type: map
               nodes:
                 default: 3
-                description: "Number of storage nodes. When it is lowered, the operator drains the last nodes before it removes them. It refuses, with the condition Degraded, if the remaining nodes cannot hold the data. Defaults to 3. From 1 to 100."
                 maximum: 100
                 minimum: 1
                 type: integer
               paused:
                 default: false
-                description: "If true, the operator changes nothing in the cluster and only updates its status. Defaults to false."
                 type: boolean
               placement:
                 default: {}
-                description: Machines on which the storage nodes run.
                 properties:
                   affinity:
-                    description: "Affinity, as affinity of a pod (kubectl explain pod.spec.affinity). The rule of antiAffinity is added to it."
                     properties:
                       nodeAffinity:
-                        description: "Selects machines by their labels: see kubectl explain pod.spec.affinity.nodeAffinity."
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             items:
@@ -9084,7 +8892,6 @@ spec:
                             type: object
                         type: object
                       podAffinity:
-                        description: "Selects machines on which certain pods run: see kubectl explain pod.spec.affinity.podAffinity."
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             items:
@@ -9211,7 +9018,6 @@ spec:
                             type: array
                         type: object
                       podAntiAffinity:
-                        description: "Selects machines on which certain pods do not run: see kubectl explain pod.spec.affinity.podAntiAffinity."
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             items:
@@ -9340,7 +9146,6 @@ spec:
                     type: object
                   antiAffinity:
                     default: Preferred
-                    description: "Whether two of these pods may run on the same machine. Required: never; a pod without a machine stays Pending. Preferred: only if no other machine is free. None: yes. Defaults to Preferred."
                     enum:
                     - None
                     - Preferred
@@ -9349,37 +9154,28 @@ spec:
                   nodeSelector:
                     additionalProperties:
                       type: string
-                    description: "Labels that a machine must have, as nodeSelector of a pod."
                     maxProperties: 64
                     type: object
                   tolerations:
-                    description: "Taints that the pods tolerate, as tolerations of a pod. At most 64 items."
                     items:
                       properties:
                         effect:
-                          description: "NoSchedule, PreferNoSchedule or NoExecute. If omitted, every effect matches."
                           type: string
                         key:
-                          description: "Key of the taint. If omitted, with operator Exists, every taint matches."
                           type: string
                         operator:
-                          description: "Exists, or Equal (the default)."
                           type: string
                         tolerationSeconds:
-                          description: "How long the pod stays on the machine, with effect NoExecute, in seconds. If omitted, forever."
                           type: integer
                         value:
-                          description: "Value of the taint, with operator Equal."
                           type: string
                       type: object
                     maxItems: 64
                     type: array
                   topologySpreadConstraints:
-                    description: "How the pods spread over failure domains, as topologySpreadConstraints of a pod. If omitted, evenly over the zones of zoneKey, as far as possible. A constraint without labelSelector selects these pods of this cluster. At most 16 items."
                     items:
                       properties:
                         labelSelector:
-                          description: "Pods that are counted. If omitted, these pods of this cluster."
                           properties:
                             matchExpressions:
                               items:
@@ -9400,27 +9196,20 @@ spec:
                               type: object
                           type: object
                         matchLabelKeys:
-                          description: Keys of pod labels whose values are added to labelSelector.
                           items:
                             type: string
                           type: array
                         maxSkew:
-                          description: Maximal difference between the numbers of pods in two domains.
                           type: integer
                         minDomains:
-                          description: Minimal number of domains.
                           type: integer
                         nodeAffinityPolicy:
-                          description: Honor or Ignore the pod's node affinity when domains are counted.
                           type: string
                         nodeTaintsPolicy:
-                          description: Honor or Ignore taints when domains are counted.
                           type: string
                         topologyKey:
-                          description: Label of machines. Machines with the same value are one domain.
                           type: string
                         whenUnsatisfiable:
-                          description: "DoNotSchedule, or ScheduleAnyway."
                           type: string
                       required:
                       - maxSkew
@@ -9431,22 +9220,18 @@ spec:
                     type: array
                   zoneKey:
                     default: topology.kubernetes.io/zone
-                    description: "Label of Kubernetes nodes that names their zone (failure domain). Pods are spread over as many zones as possible, and so are the replicas of each group. Defaults to topology.kubernetes.io/zone."
                     maxLength: 317
                     minLength: 1
                     type: string
                 type: object
               podTemplate:
-                description: "Additions to the pods of the storage nodes, in the form of a pod template of Kubernetes. A change restarts the nodes as updateStrategy says."
                 properties:
                   metadata:
                     default: {}
-                    description: Labels and annotations of the pods.
                     properties:
                       annotations:
                         additionalProperties:
                           type: string
-                        description: "Annotations of the pods, in addition to those of the operator. Leave out moorage.io/*: the operator sets them."
                         maxProperties: 64
                         type: object
                         x-kubernetes-validations:
@@ -9455,7 +9240,6 @@ spec:
                       labels:
                         additionalProperties:
                           type: string
-                        description: "Labels of the pods, in addition to those of the operator. Leave out moorage.io/* and app.kubernetes.io/name, instance, component and managed-by: the operator sets them."
                         maxProperties: 64
                         type: object
                         x-kubernetes-validations:
@@ -9464,10 +9248,8 @@ spec:
                     type: object
                   spec:
                     default: {}
-                    description: "Additions to the spec of the pods: see kubectl explain pod.spec."
                     properties:
                       containers:
-                        description: "Additions to the container of Moorage, which is called storage-node or api-server, and further containers beside it. At most 16 items. The container storage-node or api-server can get env, envFrom, volumeMounts and securityContext only: for the rest, use spec.image, resources and config. Leave out JAVA_TOOL_OPTIONS and MOORAGE_*: use JDK_JAVA_OPTIONS for options of Java, and spec.config for settings. Mount the volume elsewhere: /, /tmp, /app, /etc/moorage* and /var/lib/moorage hold files of Moorage."
                         items:
                           properties:
                             args:
@@ -9519,9 +9301,6 @@ spec:
                                           containerName:
                                             type: string
                                           divisor:
-                                            anyOf:
-                                            - type: integer
-                                            - type: string
                                             pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                             x-kubernetes-int-or-string: true
                                           resource:
@@ -9594,10 +9373,7 @@ spec:
                                         path:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -9612,10 +9388,7 @@ spec:
                                         host:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                   type: object
@@ -9644,10 +9417,7 @@ spec:
                                         path:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -9662,10 +9432,7 @@ spec:
                                         host:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                   type: object
@@ -9706,10 +9473,7 @@ spec:
                                     path:
                                       type: string
                                     port:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
@@ -9725,10 +9489,7 @@ spec:
                                     host:
                                       type: string
                                     port:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
@@ -9787,10 +9548,7 @@ spec:
                                     path:
                                       type: string
                                     port:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
@@ -9806,10 +9564,7 @@ spec:
                                     host:
                                       type: string
                                     port:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
@@ -9829,7 +9584,6 @@ spec:
                             resources:
                               properties:
                                 claims:
-                                  description: Claims of dynamic resource allocation that the container uses.
                                   items:
                                     properties:
                                       name:
@@ -9840,21 +9594,13 @@ spec:
                                   type: array
                                 limits:
                                   additionalProperties:
-                                    anyOf:
-                                    - type: integer
-                                    - type: string
                                     pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                     x-kubernetes-int-or-string: true
-                                  description: "Maximal use of the container, such as memory: 2Gi."
                                   type: object
                                 requests:
                                   additionalProperties:
-                                    anyOf:
-                                    - type: integer
-                                    - type: string
                                     pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                     x-kubernetes-int-or-string: true
-                                  description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                                   type: object
                               type: object
                             restartPolicy:
@@ -9973,10 +9719,7 @@ spec:
                                     path:
                                       type: string
                                     port:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
@@ -9992,10 +9735,7 @@ spec:
                                     host:
                                       type: string
                                     port:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
@@ -10060,7 +9800,6 @@ spec:
                         - message: "mount the volume elsewhere: /, /tmp, /app, /etc/moorage* and /var/lib/moorage hold files of Moorage"
                           rule: "self.all(c, !(c.name == 'storage-node' || c.name == 'api-server') || !has(c.volumeMounts) || c.volumeMounts.all(m, m.mountPath != '/' && m.mountPath != '/tmp' && !m.mountPath.startsWith('/app') && !m.mountPath.startsWith('/etc/moorage') && !m.mountPath.startsWith('/var/lib/moorage')))"
                       dnsConfig:
-                        description: DNS servers and options in addition to those of Kubernetes.
                         properties:
                           nameservers:
                             items:
@@ -10081,7 +9820,6 @@ spec:
                             type: array
                         type: object
                       hostAliases:
-                        description: Additional entries of the pods' /etc/hosts. At most 64 items.
                         items:
                           properties:
                             hostnames:
@@ -10094,7 +9832,6 @@ spec:
                         maxItems: 64
                         type: array
                       initContainers:
-                        description: Containers that run before the others. At most 16 items.
                         items:
                           properties:
                             args:
@@ -10146,9 +9883,6 @@ spec:
                                           containerName:
                                             type: string
                                           divisor:
-                                            anyOf:
-                                            - type: integer
-                                            - type: string
                                             pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                             x-kubernetes-int-or-string: true
                                           resource:
@@ -10221,10 +9955,7 @@ spec:
                                         path:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -10239,10 +9970,7 @@ spec:
                                         host:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                   type: object
@@ -10271,10 +9999,7 @@ spec:
                                         path:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
@@ -10289,10 +10014,7 @@ spec:
                                         host:
                                           type: string
                                         port:
-                                          anyOf:
-                                          - type: integer
-                                          - type: string
-                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                          pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                   type: object
@@ -10333,10 +10055,7 @@ spec:
                                     path:
                                       type: string
                                     port:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
@@ -10352,10 +10071,7 @@ spec:
                                     host:
                                       type: string
                                     port:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
@@ -10414,10 +10130,7 @@ spec:
                                     path:
                                       type: string
                                     port:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
@@ -10433,10 +10146,7 @@ spec:
                                     host:
                                       type: string
                                     port:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
@@ -10456,7 +10166,6 @@ spec:
                             resources:
                               properties:
                                 claims:
-                                  description: Claims of dynamic resource allocation that the container uses.
                                   items:
                                     properties:
                                       name:
@@ -10467,21 +10176,13 @@ spec:
                                   type: array
                                 limits:
                                   additionalProperties:
-                                    anyOf:
-                                    - type: integer
-                                    - type: string
                                     pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                     x-kubernetes-int-or-string: true
-                                  description: "Maximal use of the container, such as memory: 2Gi."
                                   type: object
                                 requests:
                                   additionalProperties:
-                                    anyOf:
-                                    - type: integer
-                                    - type: string
                                     pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                     x-kubernetes-int-or-string: true
-                                  description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                                   type: object
                               type: object
                             restartPolicy:
@@ -10600,10 +10301,7 @@ spec:
                                     path:
                                       type: string
                                     port:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
@@ -10619,10 +10317,7 @@ spec:
                                     host:
                                       type: string
                                     port:
-                                      anyOf:
-                                      - type: integer
-                                      - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
@@ -10681,22 +10376,18 @@ spec:
                         maxItems: 16
                         type: array
                       priorityClassName:
-                        description: PriorityClass of the pods.
                         maxLength: 253
                         minLength: 1
                         type: string
                       runtimeClassName:
-                        description: RuntimeClass of the pods.
                         maxLength: 253
                         minLength: 1
                         type: string
                       schedulerName:
-                        description: "Scheduler of the pods. If omitted, that of Kubernetes."
                         maxLength: 253
                         minLength: 1
                         type: string
                       securityContext:
-                        description: "Replaces the security context that the operator gives to the pods, as a whole. {} leaves user and groups to the platform."
                         properties:
                           appArmorProfile:
                             properties:
@@ -10763,7 +10454,6 @@ spec:
                             type: object
                         type: object
                       volumes:
-                        description: "Volumes that the containers below mount. At most 32 items. Rename the volume: config, data, tls, server-tls, s3-encryption-keys and tmp are volumes of the operator."
                         items:
                           properties:
                             awsElasticBlockStore:
@@ -10896,9 +10586,6 @@ spec:
                                           containerName:
                                             type: string
                                           divisor:
-                                            anyOf:
-                                            - type: integer
-                                            - type: string
                                             pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                             x-kubernetes-int-or-string: true
                                           resource:
@@ -10912,9 +10599,6 @@ spec:
                                 medium:
                                   type: string
                                 sizeLimit:
-                                  anyOf:
-                                  - type: integer
-                                  - type: string
                                   pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                   x-kubernetes-int-or-string: true
                               type: object
@@ -11023,21 +10707,13 @@ spec:
                                           properties:
                                             limits:
                                               additionalProperties:
-                                                anyOf:
-                                                - type: integer
-                                                - type: string
                                                 pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                                 x-kubernetes-int-or-string: true
-                                              description: "Maximal use of the container, such as memory: 2Gi."
                                               type: object
                                             requests:
                                               additionalProperties:
-                                                anyOf:
-                                                - type: integer
-                                                - type: string
                                                 pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                                 x-kubernetes-int-or-string: true
-                                              description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                                               type: object
                                           type: object
                                         selector:
@@ -11297,9 +10973,6 @@ spec:
                                                     containerName:
                                                       type: string
                                                     divisor:
-                                                      anyOf:
-                                                      - type: integer
-                                                      - type: string
                                                       pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                                                       x-kubernetes-int-or-string: true
                                                     resource:
@@ -11481,24 +11154,17 @@ spec:
                   rule: "!has(self.spec) || !has(self.spec.containers) || self.spec.containers.all(c, has(c.image) || c.name == 'storage-node')"
               rebalancing:
                 default: {}
-                description: "How the operator moves data from full storage nodes to empty ones, for example to new ones."
                 properties:
                   bytesPerSecond:
-                    anyOf:
-                    - type: integer
-                    - type: string
                     default: 50Mi
-                    description: "Largest average rate at which data is moved, in bytes per second. Each replica copies the data at this rate. 0 moves nothing. Defaults to 50Mi. Must be 0 or a quantity of at least 1Mi, such as 50Mi."
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: "must be 0 or a quantity of at least 1Mi, such as 50Mi"
                       rule: isQuantity(string(self)) && (quantity(string(self)).compareTo(quantity('0')) == 0 || quantity(string(self)).compareTo(quantity('1Mi')) >= 0)
                 type: object
               resources:
-                description: "CPU and memory of each storage node, as resources of a container. If omitted, it requests 250m CPU and 1Gi memory, with a limit of 1Gi memory."
                 properties:
                   claims:
-                    description: Claims of dynamic resource allocation that the container uses.
                     items:
                       properties:
                         name:
@@ -11509,44 +11175,32 @@ spec:
                     type: array
                   limits:
                     additionalProperties:
-                      anyOf:
-                      - type: integer
-                      - type: string
                       pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                       x-kubernetes-int-or-string: true
-                    description: "Maximal use of the container, such as memory: 2Gi."
                     type: object
                   requests:
                     additionalProperties:
-                      anyOf:
-                      - type: integer
-                      - type: string
                       pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
                       x-kubernetes-int-or-string: true
-                    description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                     type: object
                 type: object
               selfHealing:
                 default: {}
-                description: How the operator reacts to failed nodes and damaged disks.
                 properties:
                   replaceAfter:
                     default: 10m
-                    description: "How long a storage node may be unreachable before its replicas are rebuilt on other nodes. Longer than a machine takes to restart, because each rebuild copies a whole group. Defaults to 10m. Must be a duration from 30s to 168h, such as 10m."
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
                     - message: "must be a duration from 30s to 168h, such as 10m"
                       rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('30s') && duration(self) <= duration('168h')"
                   replaceDiskAfter:
-                    description: "How long a storage node may be unreachable, while no machine can run its pod, before the operator deletes its PersistentVolumeClaim. It then starts with an empty disk, on another machine if need be, and copies its data from the others. For local disks, which are lost with their machine. If omitted, never, because other disks come back. Must be a duration from 1m to 8760h, such as 1h."
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
                     - message: "must be a duration from 1m to 8760h, such as 1h"
                       rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('8760h')"
                   scrubSchedule:
-                    description: "When storage nodes read all of their data and verify its checksums, as a cron schedule in UTC. They repair damaged copies from other replicas. The rate is limited by scrub.bytes-per-second in spec.config (default 32MiB). A scrub that cannot start within 6 hours is skipped. If omitted, there are no scrubs; data is still verified whenever it is read. Must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly."
                     maxLength: 128
                     minLength: 1
                     type: string
@@ -11555,14 +11209,11 @@ spec:
                       rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
                 type: object
               sites:
-                description: Other clusters and object stores to which Volumes of this cluster may replicate. At most 16 items. Each site needs its own name.
                 items:
                   properties:
                     credentialsSecretRef:
-                      description: "Secret with the entries accessKeyId and secretAccessKey, and ca.crt if no public authority has issued the site's certificate. In another cluster, the user needs an Admin grant for each target volume."
                       properties:
                         name:
-                          description: Name of the resource. It is in the same namespace.
                           maxLength: 253
                           minLength: 1
                           pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
@@ -11571,25 +11222,21 @@ spec:
                       - name
                       type: object
                     endpoint:
-                      description: "URL of the other cluster's REST API, or of the object store. With http://, data and credentials are not encrypted."
                       maxLength: 512
                       minLength: 1
                       pattern: "^https?://[!-~]+$"
                       type: string
                     name:
-                      description: Name by which Volumes refer to the site.
                       maxLength: 63
                       minLength: 1
                       pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
                       type: string
                     region:
-                      description: Region of the buckets. Required by some object stores.
                       maxLength: 64
                       minLength: 1
                       type: string
                     type:
                       default: Moorage
-                      description: "Moorage: another cluster, whose standby volumes can be promoted. S3: any object store with the S3 API. Defaults to Moorage."
                       enum:
                       - Moorage
                       - S3
@@ -11605,38 +11252,30 @@ spec:
                 - message: each site needs its own name
                   rule: "self.all(a, self.exists_one(b, a.name == b.name))"
               snapshots:
-                description: "Creates and deletes snapshots by a schedule, of each Volume that has no spec.snapshots of its own."
                 properties:
                   keep:
-                    description: "Which snapshots of this schedule are kept; the others are deleted. Snapshots that were created by hand are never deleted. Must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0."
                     properties:
                       daily:
-                        description: Number of days for which to keep the latest one. From 0 to 1000.
                         maximum: 1000
                         minimum: 0
                         type: integer
                       hourly:
-                        description: Number of hours for which to keep the latest one. From 0 to 1000.
                         maximum: 1000
                         minimum: 0
                         type: integer
                       last:
-                        description: Number of latest ones to keep. From 0 to 1000.
                         maximum: 1000
                         minimum: 0
                         type: integer
                       monthly:
-                        description: Number of months for which to keep the latest one. From 0 to 240.
                         maximum: 240
                         minimum: 0
                         type: integer
                       weekly:
-                        description: Number of weeks for which to keep the latest one. From 0 to 520.
                         maximum: 520
                         minimum: 0
                         type: integer
                       yearly:
-                        description: Number of years for which to keep the latest one. From 0 to 100.
                         maximum: 100
                         minimum: 0
                         type: integer
@@ -11645,7 +11284,6 @@ spec:
                     - message: "must keep at least one: set last, hourly, daily, weekly, monthly or yearly above 0"
                       rule: (has(self.last) && self.last > 0) || (has(self.hourly) && self.hourly > 0) || (has(self.daily) && self.daily > 0) || (has(self.weekly) && self.weekly > 0) || (has(self.monthly) && self.monthly > 0) || (has(self.yearly) && self.yearly > 0)
                   schedule:
-                    description: "When to create a snapshot, as a cron schedule. Must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly."
                     maxLength: 128
                     minLength: 1
                     type: string
@@ -11654,11 +11292,9 @@ spec:
                       rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
                   suspend:
                     default: false
-                    description: "If true, no snapshots are created. Existing ones stay until they expire. Defaults to false."
                     type: boolean
                   timeZone:
                     default: Etc/UTC
-                    description: "Time zone of the schedule: a name of the IANA database, such as Europe/Berlin. Defaults to Etc/UTC."
                     maxLength: 64
                     minLength: 1
                     pattern: "^[A-Za-z0-9_+/-]+$"
@@ -11669,28 +11305,18 @@ spec:
                 type: object
               storage:
                 default: {}
-                description: Disk of each storage node.
                 properties:
                   maxSize:
-                    anyOf:
-                    - type: integer
-                    - type: string
-                    description: "Size up to which the operator enlarges the PersistentVolumeClaims by itself. All grow by half when one disk is within 10 percentage points of warnUsedPercent. The StorageClass must allow volume expansion. If omitted, or not above size, they grow only with size. Must be a quantity of at least 1Gi, such as 1Ti."
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: "must be a quantity of at least 1Gi, such as 1Ti"
                       rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Gi')) >= 0
                   overcommitPercent:
-                    description: "Limit for the sum of size times replicas of all Volumes, in percent of the disk space: 200 promises each byte twice. A new Volume or a larger size beyond it is refused; existing Volumes keep serving. Volumes without a size do not count. If omitted, there is no limit. From 1 to 100000."
                     maximum: 100000
                     minimum: 1
                     type: integer
                   size:
-                    anyOf:
-                    - type: integer
-                    - type: string
                     default: 10Gi
-                    description: "Size of each storage node's PersistentVolumeClaim. Can be raised if the StorageClass allows volume expansion. Cannot be lowered. Defaults to 10Gi. Must be a quantity of at least 1Gi, such as 100Gi."
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: "must be a quantity of at least 1Gi, such as 100Gi"
@@ -11699,32 +11325,27 @@ spec:
                       messageExpression: "'cannot shrink from ' + string(oldSelf) + ' to ' + string(self) + ': sizes only grow'"
                       rule: quantity(string(self)).compareTo(quantity(string(oldSelf))) >= 0
                   storageClassName:
-                    description: "StorageClass of the PersistentVolumeClaims. If omitted, the default StorageClass. Cannot be changed."
                     maxLength: 253
                     minLength: 1
                     type: string
                   warnUsedPercent:
-                    description: "Use of any one disk, in percent, from which the condition SpaceLow is True. If omitted, 80. From 20 to 99."
                     maximum: 99
                     minimum: 20
                     type: integer
                   whenDeleted:
                     default: Retain
-                    description: "What happens to the PersistentVolumeClaims, and so to the data, when the StorageCluster is deleted. Defaults to Retain."
                     enum:
                     - Delete
                     - Retain
                     type: string
                   whenMachineDrained:
                     default: Retain
-                    description: "What happens to the PersistentVolumeClaim of a storage node whose machine is drained. Retain: the node returns with its disk. Delete, for local disks of machines that are replaced: a node on a cordoned machine first moves its replicas to other nodes, and the drain waits for that; then it starts elsewhere with an empty disk. Delete needs one storage node more than replicas. Defaults to Retain."
                     enum:
                     - Delete
                     - Retain
                     type: string
                   whenScaled:
                     default: Retain
-                    description: What happens to the PersistentVolumeClaim of a storage node that was drained and removed. Defaults to Retain.
                     enum:
                     - Delete
                     - Retain
@@ -11737,17 +11358,14 @@ spec:
                   rule: has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
               tls:
                 default: {}
-                description: TLS certificates with which the processes of the cluster authenticate each other and encrypt their connections.
                 properties:
                   caSecretName:
-                    description: "Secret in the same namespace with a CA of your own: its certificate in tls.crt and its key in tls.key, as cert-manager writes them. If omitted, the operator creates a CA. After a change, the operator moves the cluster to the new CA without an interruption."
                     maxLength: 253
                     minLength: 1
                     pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
                     type: string
                   certificateLifetime:
                     default: 2160h
-                    description: "How long the certificates of the cluster's processes are valid. The operator renews them after two thirds of this time, without restarts. Defaults to 2160h. Must be a duration from 1h to 8760h, such as 2160h."
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -11756,11 +11374,9 @@ spec:
                 type: object
               updateStrategy:
                 default: {}
-                description: "How storage nodes restart after a change of image, config, resources or placement."
                 properties:
                   nodeTimeout:
                     default: 15m
-                    description: "How long a restarted node may take to catch up before the update is reported as stuck, by the condition Progressing. The update continues when the node has recovered. Defaults to 15m. Must be a duration from 1m to 24h, such as 15m."
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -11768,24 +11384,20 @@ spec:
                       rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('24h')"
                   type:
                     default: RollingUpdate
-                    description: "RollingUpdate: the operator restarts one node at a time, and the next one when all groups have caught up. OnDelete: a node gets the change when its pod is deleted by hand. Defaults to RollingUpdate."
                     enum:
                     - OnDelete
                     - RollingUpdate
                     type: string
                   windows:
-                    description: "Times at which updates may restart pods. Outside of them, changes of image, config, resources, placement and podTemplate wait, and a started update pauses; healing and scaling continue. A cluster that is not Ready is updated at once. If omitted, updates may start at any time. At most 16 items."
                     items:
                       properties:
                         duration:
-                          description: "How long the window is open. Must be a duration from 10m to 168h, such as 4h."
                           maxLength: 32
                           type: string
                           x-kubernetes-validations:
                           - message: "must be a duration from 10m to 168h, such as 4h"
                             rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('10m') && duration(self) <= duration('168h')"
                         start:
-                          description: "When the window opens, as a cron schedule such as \"0 22 * * sat\". Must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly."
                           maxLength: 128
                           minLength: 1
                           type: string
@@ -11794,7 +11406,6 @@ spec:
                             rule: "self.matches(r'(?i)^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?(,([*]|[0-5]?[0-9](-[0-5]?[0-9])?)(/[1-9][0-9]?)?)* +([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?(,([*]|([01]?[0-9]|2[0-3])(-([01]?[0-9]|2[0-3]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|[12][0-9]|3[01])(-(0?[1-9]|[12][0-9]|3[01]))?)(/[1-9][0-9]?)?)* +([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0?[1-9]|1[0-2]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/[1-9][0-9]?)?)* +([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?(,([*]|([0-7]|sun|mon|tue|wed|thu|fri|sat)(-([0-7]|sun|mon|tue|wed|thu|fri|sat))?)(/[1-9][0-9]?)?)*)$')"
                         timeZone:
                           default: Etc/UTC
-                          description: "Time zone of start: a name of the IANA database, such as Europe/Berlin. Defaults to Etc/UTC."
                           maxLength: 64
                           minLength: 1
                           pattern: "^[A-Za-z0-9_+/-]+$"
@@ -11807,7 +11418,6 @@ spec:
                     type: array
                 type: object
               vaultAddresses:
-                description: URLs that Volumes may name in spec.encryption.vault.address. These servers get tokens and data keys. At most 16 items.
                 items:
                   type: string
                 maxItems: 16
@@ -11821,46 +11431,35 @@ spec:
               message: "a group cannot have more replicas than autoscaling.minNodes: raise minNodes or lower replicas"
               rule: "!has(self.autoscaling) || !has(self.groups) || self.groups.all(group, group.replicas <= self.autoscaling.minNodes)"
           status:
-            description: "Observed state, written by the operator."
             properties:
               api:
-                description: State of the API servers.
                 properties:
                   endpoint:
-                    description: "URL of the REST API inside of the Kubernetes cluster. In a local cluster, URL on this machine."
+                    type: string
+                  externalEndpoint:
                     type: string
                   readyReplicas:
-                    description: Number of API servers that are ready.
                     type: integer
                   replicas:
-                    description: Desired number of API servers.
                     type: integer
                   s3Endpoint:
-                    description: "URL of the S3 API, reachable from the same places as endpoint."
                     type: string
                 type: object
               capacityBytes:
-                description: "Disk space of all storage nodes together, in bytes."
                 format: int64
                 type: integer
               coldStores:
-                description: "The stores of spec.coldStores, and removed ones until they are empty."
                 items:
                   properties:
                     bytes:
-                      description: Bytes of all volumes in the store.
                       type: integer
                     problem:
-                      description: "Why data cannot be read, moved or deleted. Absent if the store works."
                       type: string
                     store:
-                      description: The latest entry of spec.coldStores for this store.
                       properties:
                         credentialsSecretRef:
-                          description: "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or for gs:// with workload identity."
                           properties:
                             name:
-                              description: Name of the resource. It is in the same namespace.
                               maxLength: 253
                               minLength: 1
                               pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
@@ -11869,24 +11468,20 @@ spec:
                           - name
                           type: object
                         endpoint:
-                          description: "URL of the object store, if it is not Amazon's, Google's or Microsoft's. Changing it moves no data."
                           maxLength: 512
                           minLength: 1
                           pattern: "^https?://[!-~]+$"
                           type: string
                         name:
-                          description: Name by which Volumes refer to the store.
                           maxLength: 63
                           minLength: 1
                           pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
                           type: string
                         region:
-                          description: Region of the bucket. Required by some object stores.
                           maxLength: 64
                           minLength: 1
                           type: string
                         url:
-                          description: "Where the objects are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. With another name or url it is another store, and the data moves."
                           maxLength: 1024
                           minLength: 1
                           pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
@@ -11898,33 +11493,26 @@ spec:
                   type: object
                 type: array
               conditions:
-                description: "Conditions of the types Ready, Progressing (the operator is changing something), Degraded (it works, but differs from the spec) and SpaceLow (disks fill up, or are overcommitted)."
                 items:
                   properties:
                     lastTransitionTime:
-                      description: When the status of the condition last changed.
                       format: date-time
                       type: string
                     message:
-                      description: "Why the condition has its status: a sentence, for people."
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: metadata.generation of the spec to which the condition refers.
                       type: integer
                     reason:
-                      description: "Why the condition has its status: one word, for programs."
                       pattern: "^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$"
                       type: string
                     status:
-                      description: "True, False or Unknown."
                       enum:
                       - "True"
                       - "False"
                       - Unknown
                       type: string
                     type:
-                      description: "Ready, Progressing or Degraded."
                       type: string
                   required:
                   - lastTransitionTime
@@ -11938,79 +11526,58 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               deletedVolumes:
-                description: "Volumes that were deleted and whose data the storage nodes still have. A new Volume of the same name adopts the data. At most 100, sorted by the time at which their data is deleted."
                 items:
                   properties:
                     deletedTime:
-                      description: When the operator noticed that the Volume was deleted.
                       format: date-time
                       type: string
                     entries:
-                      description: "Number of files, objects and keys."
                       type: integer
                     expirationTime:
-                      description: "When the storage nodes delete the data. Absent if it stays, because deletionPolicy was Retain."
                       format: date-time
                       type: string
                     group:
-                      description: Raft group that holds the volume.
                       type: string
                     logicalBytes:
-                      description: "Sum of the sizes of all entries, in bytes."
                       format: int64
                       type: integer
                     message:
-                      description: Why the data cannot be deleted. Absent if it can.
                       type: string
                     name:
-                      description: Name of the Volume.
                       type: string
                   required:
                   - name
                   type: object
                 type: array
               groups:
-                description: State of each Raft group and of its replicas.
                 items:
                   properties:
                     change:
-                      description: Description of the change that the operator is making to the group. Absent if there is none.
                       type: string
                     dedicated:
-                      description: Whether the group belongs to one volume with isolation Dedicated.
                       type: boolean
                     formerIds:
-                      description: Former ids of the group. It gets a new id when it is recovered from the loss of its majority.
                       items:
                         type: string
                       type: array
                     id:
-                      description: "Id of the group, a UUID."
                       type: string
                     leader:
-                      description: Name of the storage node that leads the group. Absent if there is no leader.
                       type: string
                     members:
-                      description: Replicas of the group.
                       items:
                         properties:
                           lag:
-                            description: Committed log entries that the replica has not applied yet; 0 below 1000. Absent if unknown.
                             type: integer
                           missingExtents:
-                            description: Extents (pieces of data) that the replica has to fetch from others. Absent if unknown.
                             type: integer
                           node:
-                            description: Name of the storage node.
                             type: string
                           nodeId:
-                            description: "Node id: name and incarnation of the storage node."
                             type: string
                           role:
-                            description: "Raft role: Leader, Follower, Candidate, Listener or Unknown."
                             type: string
                           state:
-                            description: "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed or Unreachable."
                             type: string
                         required:
                         - node
@@ -12021,20 +11588,15 @@ spec:
                       - nodeId
                       x-kubernetes-list-type: map
                     readyReplicas:
-                      description: Number of replicas in state Ready.
                       type: integer
                     replicas:
-                      description: Desired number of replicas.
                       type: integer
                     storedBytes:
-                      description: Bytes that each replica stores.
                       format: int64
                       type: integer
                     system:
-                      description: Whether the group holds the cluster's system volume.
                       type: boolean
                     volumes:
-                      description: Number of volumes in the group.
                       type: integer
                   required:
                   - id
@@ -12044,72 +11606,55 @@ spec:
                 - id
                 x-kubernetes-list-type: map
               image:
-                description: Container image of the storage nodes. Absent while they run different ones.
                 type: string
               lastScaleTime:
-                description: When autoscaling last changed spec.nodes.
                 format: date-time
                 type: string
               lastScrubTime:
-                description: "When the last storage node finished its latest scrub: all data had been verified by then. Absent if a node is scrubbing or never has."
                 format: date-time
                 type: string
+              logicalBytes:
+                format: int64
+                type: integer
               nodes:
-                description: State of each storage node.
                 items:
                   properties:
                     capacityBytes:
-                      description: Size of the node's disk in bytes.
                       format: int64
                       type: integer
                     freeBytes:
-                      description: Free space on the node's disk in bytes.
                       format: int64
                       type: integer
                     id:
-                      description: "Node id: name and incarnation. A node that lost its disk gets another id. Absent until the node has answered."
                       type: string
                     leaders:
-                      description: Number of groups that the node leads.
                       type: integer
                     machine:
-                      description: Name of the Kubernetes node on which the pod runs.
                       type: string
                     name:
-                      description: Name of the storage node and of its pod.
                       type: string
                     replicas:
-                      description: Number of replicas on the node.
                       type: integer
                     scrub:
-                      description: Latest scrub of the node's disk. Absent if there was none.
                       properties:
                         bad:
-                          description: Number of damaged copies that were found. They are repaired from other replicas; missingExtents of the groups' members shows how many remain.
                           type: integer
                         finishedAt:
-                          description: When the scrub finished. Absent while it is running.
                           type: string
                         startedAt:
-                          description: When the scrub started.
                           type: string
                         verifiedBytes:
-                          description: Bytes that were read and verified. Absent while the scrub is running.
                           format: int64
                           type: integer
                       type: object
                     silentSince:
-                      description: Since when the node has not answered. Absent while it answers.
                       format: date-time
                       type: string
                     state:
-                      description: "Ready, Full (refuses new data), Stopping, Unreachable, Pending (the pod does not run yet), Cordoned, Draining or Drained."
                       type: string
                     version:
-                      description: Version of Moorage on the node.
                       type: string
                     zone:
-                      description: Zone (failure domain) of the node.
                       type: string
                   required:
                   - name
@@ -12119,63 +11664,46 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               observedGeneration:
-                description: metadata.generation of the spec that the operator processed last.
                 type: integer
               promisedBytes:
-                description: "Disk space that Volumes were promised: the sum of size times replicas, in bytes. Absent without spec.storage.overcommitPercent."
                 format: int64
                 type: integer
               readyNodes:
-                description: Number of storage nodes in state Ready or Cordoned.
                 type: integer
               rebalancing:
-                description: Data that is moving from full storage nodes to empty ones. Absent if none is.
                 properties:
                   message:
-                    description: "What moves where, and why."
                     type: string
                   movedBytes:
-                    description: "Bytes moved since then, without replication."
                     format: int64
                     type: integer
                   remainingBytes:
-                    description: "Estimated bytes that are still to be moved, without replication."
                     format: int64
                     type: integer
                   remainingSeconds:
-                    description: "Estimated time until then, in seconds, at the present rate."
                     type: integer
                   startTime:
-                    description: When the move began.
                     format: date-time
                     type: string
                 type: object
               release:
-                description: Operator version and default image to which all pods were last updated.
                 type: string
               selector:
-                description: "Label selector of the storage nodes' pods, for the scale subresource."
                 type: string
               tls:
-                description: State of the cluster's certificates.
                 properties:
                   caRotation:
-                    description: "Step of the change to a new CA. TrustingNew: all pods learn to trust the new CA beside the old one. TrustingBoth: certificates are issued by the new CA, and the old one is still trusted. Absent if the CA is not being changed."
                     type: string
                   caRotationTime:
-                    description: When this step of the change to a new CA started.
                     format: date-time
                     type: string
                   certificates:
-                    description: "The CA, each certificate that the operator issued, and the one that spec.api.tls names."
                     items:
                       properties:
                         expirationTime:
-                          description: When the certificate expires. The operator renews its own after two thirds of their lifetime.
                           format: date-time
                           type: string
                         name:
-                          description: Name of the Secret with the certificate.
                           type: string
                       required:
                       - name
@@ -12186,37 +11714,27 @@ spec:
                     x-kubernetes-list-type: map
                 type: object
               update:
-                description: The rolling update in progress. Absent if there is none.
                 properties:
                   currentNode:
-                    description: Name of the storage node that is being updated.
                     type: string
                   message:
-                    description: What the update is waiting for.
                     type: string
                   nodeStartedTime:
-                    description: When the update of currentNode started.
                     format: date-time
                     type: string
                   updatedNodes:
-                    description: Number of storage nodes with the new pod template.
                     type: integer
                 type: object
               updatingTo:
-                description: The release to which the cluster is being updated. Other clusters wait meanwhile. Absent if there is none.
                 type: string
               usedBytes:
-                description: "Used disk space of all storage nodes together, in bytes."
                 format: int64
                 type: integer
               usedPercent:
-                description: usedBytes in percent of capacityBytes.
                 type: integer
               version:
-                description: Version of Moorage on the storage nodes. Absent while they run different ones.
                 type: string
               volumes:
-                description: Number of Volumes in this cluster.
                 type: integer
             type: object
         required:

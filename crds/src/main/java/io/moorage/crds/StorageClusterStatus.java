@@ -45,6 +45,10 @@ public record StorageClusterStatus(
         Integer usedPercent,
 
         @JsonPropertyDescription(
+                "What users stored: the sum of the sizes of all entries of all Volumes, without replication, in bytes.")
+        Long logicalBytes,
+
+        @JsonPropertyDescription(
                 "Disk space that Volumes were promised: the sum of size times replicas, in bytes. Absent without spec.storage.overcommitPercent.")
         Long promisedBytes,
 
@@ -135,7 +139,11 @@ public record StorageClusterStatus(
             String endpoint,
 
             @JsonPropertyDescription("URL of the S3 API, reachable from the same places as endpoint.")
-            String s3Endpoint) {}
+            String s3Endpoint,
+
+            @JsonPropertyDescription(
+                    "URL of the REST API from outside of Kubernetes. Absent until the Service has a load balancer or an external IP address.")
+            String externalEndpoint) {}
 
     /** State of the cluster's certificates. */
     @RecordBuilder

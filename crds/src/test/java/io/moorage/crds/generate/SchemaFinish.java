@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceColumnDefi
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinitionVersion;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.moorage.crds.Moorage;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -27,6 +28,9 @@ final class SchemaFinish implements CRDPostProcessor {
     /** What the API server accepts as a quantity (apimachinery, resource.Quantity). */
     private static final String QUANTITY =
             "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$";
+
+    /** A port that is given as a string names a port of the container. */
+    private static final String PORT_NAME = "^[-a-z0-9]{1,15}$";
 
     /** Lists whose items are identified by a key, by which server-side apply merges them. */
     private static final Map<String, String> LIST_KEYS = Map.ofEntries(
@@ -80,15 +84,38 @@ final class SchemaFinish implements CRDPostProcessor {
         return definition;
     }
 
-    /** Has the same schema, so that Kubernetes converts between the two without a webhook: decision 38. */
+    /** Has the same fields and rules, so that Kubernetes converts between the two without a webhook: decision 38. */
     private static CustomResourceDefinitionVersion formerVersion(CustomResourceDefinitionVersion current) {
-        return current.edit()
+        CustomResourceDefinitionVersion former = new KubernetesSerialization()
+                .clone(current)
+                .edit()
                 .withName("v1alpha1")
                 .withStorage(false)
                 .withDeprecated(true)
                 .withDeprecationWarning("moorage.io/v1alpha1 is deprecated; change apiVersion to moorage.io/"
                         + current.getName() + ", which has the same fields")
                 .build();
+        JSONSchemaProps root = former.getSchema().getOpenAPIV3Schema();
+        abridge(root);
+        root.setDescription("Deprecated. moorage.io/" + current.getName() + " has the same fields and describes them.");
+        return former;
+    }
+
+    /** Removes what does not affect validation. Each version repeats the schema, and a definition's size is limited. */
+    private static void abridge(JSONSchemaProps schema) {
+        schema.setDescription(null);
+        if (Boolean.TRUE.equals(schema.getXKubernetesIntOrString())) {
+            // The API server derives "integer or string" from the extension.
+            schema.setAnyOf(List.of());
+        }
+        schema.getProperties().values().forEach(SchemaFinish::abridge);
+        if (schema.getItems() != null) {
+            abridge(schema.getItems().getSchema());
+        }
+        if (schema.getAdditionalProperties() != null
+                && schema.getAdditionalProperties().getSchema() != null) {
+            abridge(schema.getAdditionalProperties().getSchema());
+        }
     }
 
     /** Restores the order of the annotations, because the generator keeps columns in a set. */
@@ -169,7 +196,7 @@ final class SchemaFinish implements CRDPostProcessor {
         schema.setXKubernetesValidations(new ArrayList<>(new LinkedHashSet<>(schema.getXKubernetesValidations())));
         if (Boolean.TRUE.equals(schema.getXKubernetesIntOrString())
                 && schema.getXKubernetesValidations().isEmpty()) {
-            schema.setPattern(QUANTITY);
+            schema.setPattern(name.equals("port") ? PORT_NAME : QUANTITY);
         }
         if (schema.getDefault() != null && schema.getDefault().isObject()) {
             // The API server fills in the defaults of the object's fields.

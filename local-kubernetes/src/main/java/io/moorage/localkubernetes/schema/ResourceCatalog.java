@@ -103,6 +103,12 @@ public final class ResourceCatalog {
         JsonNode names = spec.path("names");
         JsonNode scale = version.path("subresources").path("scale");
         ObjectNode schema = version.path("schema").path("openAPIV3Schema").deepCopy();
+        // JSON Schema does not know this extension, which a definition may use without the equivalent anyOf.
+        for (JsonNode field : schema.findParents("x-kubernetes-int-or-string")) {
+            var types = ((ObjectNode) field).putArray("anyOf");
+            types.addObject().put("type", "integer");
+            types.addObject().put("type", "string");
+        }
         String definition = "io.moorage." + version.path("name").asText() + "."
                 + names.path("kind").asText();
         ResourceType type = new ResourceType(

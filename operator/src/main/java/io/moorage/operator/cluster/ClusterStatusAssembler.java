@@ -1,6 +1,7 @@
 package io.moorage.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.DeploymentStatus;
 import io.moorage.client.cluster.ClusterSnapshot;
@@ -19,6 +20,8 @@ import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.crds.StorageClusterStatus.RebalancingStatus;
 import io.moorage.crds.StorageClusterStatusBuilder;
+import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeStatus;
 import io.moorage.operator.cluster.groups.GroupPlan;
 import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
 import io.moorage.operator.cluster.groups.GroupTasks;
@@ -70,9 +73,10 @@ final class ClusterStatusAssembler {
             ClusterRound round,
             GroupTasks groupTasks,
             RebalancingStatus rebalancing,
-            int volumes,
+            List<Volume> volumes,
             List<DeletedVolume> deletedVolumes,
             Optional<Deployment> api,
+            List<Service> services,
             boolean paused) {
         StorageCluster cluster = round.cluster;
         ClusterStatusAssembler assembler =
@@ -91,12 +95,13 @@ final class ClusterStatusAssembler {
                 .image(common(round.nodePods.stream()
                         .map(pod -> pod.getSpec().getContainers().get(0).getImage())))
                 .version(common(nodes.stream().map(NodeStatus::version).filter(Objects::nonNull)))
-                .volumes(volumes)
+                .volumes(volumes.size())
+                .logicalBytes(logicalBytes(volumes))
                 .capacityBytes(capacity)
                 .usedBytes(used)
                 .usedPercent(capacity == 0 ? 0 : (int) (100 * used / capacity))
                 .promisedBytes(cluster.getSpec().storage().overcommitPercent() == null ? null : round.promisedBytes)
-                .api(api(cluster, api, round.apiPods))
+                .api(api(cluster, api, round.apiPods, services))
                 .tls(round.tls)
                 .nodes(nodes)
                 .groups(assembler.groups(round.plan, groupTasks))
@@ -108,6 +113,17 @@ final class ClusterStatusAssembler {
                 .lastScaleTime(lastScaleTime(cluster))
                 .lastScrubTime(ScrubSchedule.lastFinished(nodes).orElse(null))
                 .build();
+    }
+
+    /** Adds up what the Volumes last reported, so that the sum stays while a group does not answer. */
+    static long logicalBytes(List<Volume> volumes) {
+        return volumes.stream()
+                .map(Volume::getStatus)
+                .filter(Objects::nonNull)
+                .map(VolumeStatus::logicalBytes)
+                .filter(Objects::nonNull)
+                .mapToLong(Long::longValue)
+                .sum();
     }
 
     private static long sum(List<NodeStatus> nodes, Function<NodeStatus, Long> bytes) {
@@ -329,7 +345,8 @@ final class ClusterStatusAssembler {
                                                 && Boolean.TRUE.equals(group.dedicated())));
     }
 
-    private static ApiStatus api(StorageCluster cluster, Optional<Deployment> deployment, Collection<Pod> apiPods) {
+    private static ApiStatus api(
+            StorageCluster cluster, Optional<Deployment> deployment, Collection<Pod> apiPods, List<Service> services) {
         Integer ready = deployment
                 .map(Deployment::getStatus)
                 .map(DeploymentStatus::getReadyReplicas)
@@ -338,6 +355,10 @@ final class ClusterStatusAssembler {
                 .map(d -> d.getSpec().getReplicas())
                 .orElse(cluster.getSpec().api().replicas());
         return new ApiStatus(
-                desired, ready, ApiEndpoints.currentRest(cluster, apiPods), ApiEndpoints.currentS3(cluster, apiPods));
+                desired,
+                ready,
+                ApiEndpoints.currentRest(cluster, apiPods),
+                ApiEndpoints.currentS3(cluster, apiPods),
+                ApiEndpoints.external(cluster, services).orElse(null));
     }
 }

@@ -1,6 +1,7 @@
 package io.moorage.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -206,9 +207,10 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 round,
                 groupTasks,
                 extentTasks.rebalancing(cluster),
-                informers.get(cluster, Volume.class).size(),
+                informers.get(cluster, Volume.class),
                 deletedVolumes.list(cluster),
                 informers.get(cluster, Deployment.class).stream().findFirst(),
+                informers.get(cluster, Service.class),
                 paused);
         status = StorageClusterStatusBuilder.builder(status)
                 .coldStores(coldTier.status(cluster))

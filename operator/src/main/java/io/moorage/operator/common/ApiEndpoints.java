@@ -1,12 +1,15 @@
 package io.moorage.operator.common;
 
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.ServiceStatus;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.ApiStatus;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** URLs of a cluster's API servers. None ends with a slash. */
 public final class ApiEndpoints {
@@ -37,6 +40,29 @@ public final class ApiEndpoints {
     public static String currentS3(StorageCluster cluster, Collection<Pod> apiServers) {
         return onLocalMachine(cluster, apiServers, Names.S3_ADDRESS, ApiStatus::s3Endpoint)
                 .orElseGet(() -> s3Service(cluster));
+    }
+
+    /**
+     * URL of the REST API from outside of Kubernetes: at the Service's load balancer, or else at its external IP address.
+     * Empty for a Service with neither, such as a NodePort, which has no single address.
+     *
+     * @param services the cluster's Services
+     */
+    public static Optional<String> external(StorageCluster cluster, Collection<Service> services) {
+        return services.stream()
+                .filter(service -> service.getMetadata().getName().equals(Names.api(cluster)))
+                .flatMap(service -> Stream.concat(loadBalancers(service), service.getSpec().getExternalIPs().stream()))
+                .findFirst()
+                .map(host -> "https://" + (host.contains(":") ? "[" + host + "]" : host) + ":"
+                        + cluster.getSpec().api().service().port());
+    }
+
+    /** Host names come before addresses, because certificates name hosts. */
+    private static Stream<String> loadBalancers(Service service) {
+        return Optional.ofNullable(service.getStatus()).map(ServiceStatus::getLoadBalancer).stream()
+                .flatMap(balancer -> balancer.getIngress().stream())
+                .flatMap(ingress -> Stream.of(ingress.getHostname(), ingress.getIp()))
+                .filter(host -> host != null && !host.isEmpty());
     }
 
     private static Optional<String> fromStatus(StorageCluster cluster, Function<ApiStatus, String> field) {

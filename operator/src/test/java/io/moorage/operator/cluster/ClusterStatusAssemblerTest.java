@@ -8,6 +8,8 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.crds.StorageClusterStatusBuilder;
+import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeStatusBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -41,6 +43,21 @@ class ClusterStatusAssemblerTest {
                         .nodes(Set.of()))
                 .as("when it is no member any more")
                 .hasSize(2);
+    }
+
+    @Test
+    void logicalBytesAreThoseOfAllVolumesThatReportSome() {
+        assertThat(ClusterStatusAssembler.logicalBytes(List.of())).isZero();
+        assertThat(ClusterStatusAssembler.logicalBytes(
+                        List.of(volume(5L << 30), volume(null), new Volume(), volume(7L))))
+                .isEqualTo((5L << 30) + 7);
+    }
+
+    private static Volume volume(Long logicalBytes) {
+        Volume volume = new Volume();
+        volume.setStatus(
+                VolumeStatusBuilder.builder().logicalBytes(logicalBytes).build());
+        return volume;
     }
 
     @Test

@@ -1,0 +1,90 @@
+package io.moorage.crds.generate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.moorage.crds.Moorage;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Checks what Kubernetes and existing programs need of the committed definitions. */
+class PublishedDefinitionsTest {
+    /** Kubernetes allows 256 KiB for all annotations of an object. The rest is for those that deployment tools add. */
+    private static final int MAX_BYTES = 248 * 1024;
+
+    static Stream<String> names() {
+        return Moorage.resources().stream().map(HasMetadata::getFullResourceName);
+    }
+
+    /** Client-side apply, the default of kubectl and Argo CD, copies the object into an annotation as JSON. */
+    @ParameterizedTest
+    @MethodSource("names")
+    void fitsIntoTheAnnotationOfClientSideApply(String name) throws IOException {
+        // Go's encoder escapes <, > and & with six characters each.
+        String json = definition(name).toString().replaceAll("[<>&]", "------");
+        assertThat(json.getBytes(StandardCharsets.UTF_8).length).isLessThan(MAX_BYTES);
+    }
+
+    @ParameterizedTest
+    @MethodSource("names")
+    void allVersionsHaveTheSameFieldsAndRules(String name) throws IOException {
+        JsonNode versions = definition(name).at("/spec/versions");
+        assertThat(versions).hasSizeGreaterThan(1);
+        assertThat(versions.at("/0/schema/openAPIV3Schema/properties/spec/description")
+                        .asText())
+                .isNotEmpty();
+        JsonNode current = validation(versions.get(0).at("/schema/openAPIV3Schema"));
+        for (JsonNode version : versions) {
+            assertThat(validation(version.at("/schema/openAPIV3Schema")).equals(current))
+                    .as(version.path("name").asText())
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void everyVersionOfAClusterReportsItsExternalEndpointAndLogicalBytes() throws IOException {
+        assertThat(definition("storageclusters.moorage.io").at("/spec/versions"))
+                .isNotEmpty()
+                .allSatisfy(version -> {
+                    JsonNode status = version.at("/schema/openAPIV3Schema/properties/status/properties");
+                    assertThat(status.at("/logicalBytes/format").asText()).isEqualTo("int64");
+                    assertThat(status.at("/api/properties/externalEndpoint/type")
+                                    .asText())
+                            .isEqualTo("string");
+                });
+    }
+
+    @Test
+    void aProbeMayNameItsPort() throws IOException {
+        JsonNode port =
+                definition("storageclusters.moorage.io").findValue("tcpSocket").at("/properties/port");
+        assertThat("http-metrics").matches(port.path("pattern").asText());
+    }
+
+    /** Removes from a schema what has no effect on the resources that Kubernetes accepts. */
+    private static JsonNode validation(JsonNode schema) {
+        if (schema instanceof ObjectNode object) {
+            object.remove("description");
+            if (object.path("x-kubernetes-int-or-string").asBoolean()
+                    && object.path("anyOf").toString().equals("[{\"type\":\"integer\"},{\"type\":\"string\"}]")) {
+                object.remove("anyOf");
+            }
+            object.path("properties").forEach(PublishedDefinitionsTest::validation);
+            validation(object.path("items"));
+            validation(object.path("additionalProperties"));
+        }
+        return schema;
+    }
+
+    private static JsonNode definition(String name) throws IOException {
+        return new YAMLMapper()
+                .readTree(Generated.DEFINITIONS.resolve(name + ".yaml").toFile());
+    }
+}
