@@ -1,5 +1,6 @@
 package io.moorage.node.raft.group;
 
+import io.moorage.node.raft.ratis.ReplayGuard;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient.PreVote;
 import io.moorage.protocol.GroupId;
@@ -34,8 +35,9 @@ import org.slf4j.LoggerFactory;
  * timer: a busy machine or a garbage collection, which delays the leader's messages, delays the timer as well.
  *
  * <p><b>Agreement.</b> The follower asks the other members for their pre-votes. A member grants its own if it has lost the leader, too,
- * and would not be the better candidate. Candidates rank first by the length of their log, as Raft demands, then by being the preferred
- * leader, then by their applied index: a leader serves nothing until it has applied its log.
+ * and would not be the better candidate. Candidates rank first by the length of their log, as Raft demands. Then comes how much of it they
+ * still have to replay ({@link ReplayGuard}), as a leader serves nothing until it has applied its log; then being the preferred leader;
+ * then the exact applied index.
  *
  * <p><b>Election.</b> If a majority grants its pre-votes and no member refuses, Ratis starts a normal election, whose votes alone decide.
  * A majority alone is not enough: of three members without a leader, the worst would agree to both others, which then split the vote. If
@@ -52,6 +54,7 @@ public final class LeaderWatch {
     private static final Comparator<PreVoteRequest> BETTER_CANDIDATE = Comparator.comparingLong(
                     PreVoteRequest::getLastLogTerm)
             .thenComparingLong(PreVoteRequest::getLastLogIndex)
+            .thenComparingLong(member -> -ReplayGuard.backlogSteps(member.getLastLogIndex(), member.getAppliedIndex()))
             .thenComparingInt(PreVoteRequest::getPriority)
             .thenComparingLong(PreVoteRequest::getAppliedIndex)
             .thenComparing(PreVoteRequest::getNodeId);

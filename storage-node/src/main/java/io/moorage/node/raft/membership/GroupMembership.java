@@ -7,6 +7,7 @@ import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.group.ReplicaStatus;
 import io.moorage.node.raft.ratis.RatisClient;
+import io.moorage.node.raft.ratis.ReplayGuard;
 import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.replica.StateDirectory;
 import io.moorage.node.rpc.CallException;
@@ -28,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
@@ -35,6 +37,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.protocol.exceptions.TransferLeadershipException;
 import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +56,7 @@ import org.slf4j.LoggerFactory;
 public final class GroupMembership {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMembership.class);
     private static final long TRANSFER_TIMEOUT_MS = 3000;
+    private static final long TRANSFER_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final LocalGroups groups;
     private final StoppedReplicas stopped;
@@ -277,8 +281,26 @@ public final class GroupMembership {
         if (to.isPresent()) {
             prefer(group, to.get());
         }
-        RaftClientReply reply =
-                client.transferLeadership(group, to.map(RaftPeerId::valueOf).orElse(null), timeoutMs);
+        RaftPeerId target = to.map(RaftPeerId::valueOf).orElse(null);
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        RaftClientReply reply = client.transferLeadership(group, target, timeoutMs);
+        // Between the attempts this leader accepts writes.
+        while (ReplayGuard.isRefusal(reply) && System.nanoTime() - deadline < 0) {
+            LockSupport.parkNanos(TRANSFER_RETRY_NANOS);
+            reply = client.transferLeadership(group, target, timeoutMs);
+        }
+        if (reply.getException() instanceof TransferLeadershipException failure) {
+            // Its message may have a stack trace.
+            LOG.info("group {}: {}", group, failure.getMessage());
+            String why = ReplayGuard.isRefusal(reply)
+                    ? "it is still replaying its log; try again when it has no lag"
+                    : "it did not take over; try again when it is ready and the members do not change";
+            throw CallException.uncertain(
+                    ErrorCode.ERROR_CODE_UNAVAILABLE,
+                    "group " + group + ": leadership was not transferred to " + to.orElse("another member") + ": "
+                            + why,
+                    null);
+        }
         RatisClient.check(group, reply);
     }
 

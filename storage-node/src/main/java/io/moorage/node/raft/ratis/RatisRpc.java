@@ -12,11 +12,12 @@ import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 
 /**
- * Ratis' gRPC transport with three changes:
+ * Ratis' gRPC transport with four changes:
  *
  * <ul>
  *   <li>Followers receive log entries through {@link FollowerAppends}
  *   <li>Candidates ask for votes through {@link VoteRequests}
+ *   <li>Requests for votes, and to start an election, pass {@link ReplayGuard}
  *   <li>A leader's appender thread, one per follower, is woken only if it has something to send. Ratis wakes it for each entry, each
  *       reply and each commit; most of these wake-ups find nothing to do ({@code docs/decisions/0024})
  * </ul>
@@ -41,8 +42,7 @@ public final class RatisRpc implements RpcType {
 
         @Override
         public GrpcServices newRaftServerRpc(RaftServer server) {
-            return VoteRequests.guard(
-                    super.newRaftServerRpc(FollowerAppends.guard(server)), new FailedTransfers(server));
+            return VoteRequests.guard(super.newRaftServerRpc(ReplayGuard.guard(FollowerAppends.guard(server))), server);
         }
 
         @Override

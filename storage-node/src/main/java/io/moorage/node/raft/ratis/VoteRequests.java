@@ -19,25 +19,27 @@ import org.apache.ratis.server.RaftServer;
  * Ratis' transport, except that a candidate does not ask the lost leader for its vote. Ratis 3.3 waits for the votes of
  * all members with a higher priority, and a leader has the highest one. If it hangs, that takes the whole election
  * timeout: {@code docs/upstream/ratis-failover-takes-several-timeouts.md}. Requests to start an election that fail are
- * reported to {@link FailedTransfers}. Thread-safe.
+ * reported to {@link FailedTransfers}, and {@link ReplayGuard} may hold back pre-votes. Thread-safe.
  */
 final class VoteRequests implements InvocationHandler {
     private record Skipped(RaftPeerId member, long term) {}
 
     private final GrpcServices transport;
+    private final RaftServer server;
     private final FailedTransfers failedTransfers;
     private final Map<RaftGroupId, Skipped> skipped = new ConcurrentHashMap<>();
 
-    private VoteRequests(GrpcServices transport, FailedTransfers failedTransfers) {
+    private VoteRequests(GrpcServices transport, RaftServer server) {
         this.transport = transport;
-        this.failedTransfers = failedTransfers;
+        this.server = server;
+        this.failedTransfers = new FailedTransfers(server);
     }
 
-    static GrpcServices guard(GrpcServices transport, FailedTransfers failedTransfers) {
+    static GrpcServices guard(GrpcServices transport, RaftServer server) {
         return (GrpcServices) Proxy.newProxyInstance(
                 VoteRequests.class.getClassLoader(),
                 new Class<?>[] {GrpcServices.class},
-                new VoteRequests(transport, failedTransfers));
+                new VoteRequests(transport, server));
     }
 
     static VoteRequests of(RaftServer server) {
@@ -75,6 +77,9 @@ final class VoteRequests implements InvocationHandler {
         RaftPeerId member = RaftPeerId.valueOf(request.getServerRequest().getReplyId());
         if (new Skipped(member, request.getCandidateTerm()).equals(skipped.get(group))) {
             throw new IOException(member + " is the leader that was lost, and is not asked for its vote");
+        }
+        if (request.getPreVote()) {
+            ReplayGuard.checkPreVote(server.getDivision(group));
         }
     }
 }

@@ -222,6 +222,31 @@ class LeaderWatchTest {
     }
 
     @Test
+    void preferredLeaderThatStillReplaysLetsTheOtherOneLead() {
+        b.priority = 1;
+        a.lastIndex = b.lastIndex = a.applied = 2000;
+        run(2 * TIMEOUT_RUNS);
+        assertThat(elections).isNotEmpty().containsOnly("a replaces c");
+    }
+
+    @Test
+    void ofMembersThatAllReplayTheFurthestOneLeads() {
+        b.priority = 1;
+        a.lastIndex = b.lastIndex = 2000;
+        a.applied = 1000;
+        run(2 * TIMEOUT_RUNS);
+        assertThat(elections).isNotEmpty().containsOnly("a replaces c");
+    }
+
+    @Test
+    void replayingMemberWithTheOnlyCompleteLogLeads() {
+        a.priority = 1;
+        b.lastIndex = 2000;
+        run(2 * TIMEOUT_RUNS);
+        assertThat(elections).isNotEmpty().containsOnly("b replaces c");
+    }
+
+    @Test
     void newTermBeginsWithAllItsTime() {
         run(TIMEOUT_RUNS);
         a.term = TERM + 1;
