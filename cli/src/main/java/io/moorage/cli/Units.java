@@ -1,16 +1,15 @@
 package io.moorage.cli;
 
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.DurationText;
+import io.moorage.protocol.NumberText;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.TypeConversionException;
 
 /** Parses and formats sizes, durations and counts as people write them; see also {@link ByteSize#format}. */
 public final class Units {
-    private static final Pattern DURATION = Pattern.compile("(\\d{1,9})\\s*(ms|s|m|h)?");
-
     private Units() {}
 
     /**
@@ -27,19 +26,22 @@ public final class Units {
         }
     }
 
-    /** Parses 90 or 90s, 500ms, 5m, 1h. */
+    /** Parses what {@link DurationText} does; a number alone is seconds. */
     static Duration parseDuration(String text) {
-        Matcher matcher = DURATION.matcher(text.trim());
-        if (!matcher.matches()) {
-            throw new TypeConversionException("'" + text + "' is not a duration; write 90s, 500ms, 5m or 1h");
+        try {
+            return DurationText.parse(text, ChronoUnit.SECONDS);
+        } catch (IllegalArgumentException e) {
+            throw new TypeConversionException(e.getMessage());
         }
-        long number = Long.parseLong(matcher.group(1));
-        return switch (matcher.group(2) == null ? "s" : matcher.group(2)) {
-            case "ms" -> Duration.ofMillis(number);
-            case "m" -> Duration.ofMinutes(number);
-            case "h" -> Duration.ofHours(number);
-            default -> Duration.ofSeconds(number);
-        };
+    }
+
+    /** Parses a whole number from {@code -max - 1} to {@code max}. */
+    static long parseWhole(String text, long max) {
+        try {
+            return NumberText.parseWhole(text, -max - 1, max);
+        } catch (NumberFormatException e) {
+            throw new TypeConversionException(e.getMessage());
+        }
     }
 
     /** Formats a duration, as in "0.4 s", "2 min 5 s" or "1 h 10 min". */

@@ -8,27 +8,40 @@ import java.util.regex.Pattern;
 /** Sizes in bytes as people read and write them: in configurations, options, messages and statuses. */
 public final class ByteSize {
     private static final String PREFIXES = "KMGTPE";
-    private static final Pattern TEXT =
-            Pattern.compile("(\\d{1,19}(?:\\.\\d{1,9})?)\\s*(?:([KMGTP])(i?B)?|B)?", Pattern.CASE_INSENSITIVE);
+    private static final Pattern TEXT = Pattern.compile(
+            "(?<number>" + NumberText.SYNTAX + ") ?(?:(?<prefix>[KMGTPE])(?<suffix>i?(?:B|bytes?)?)"
+                    + "|(?<word>kilo|mega|giga|tera|peta|exa|kibi|mebi|gibi|tebi|pebi|exbi)bytes?|B|bytes?)?",
+            Pattern.CASE_INSENSITIVE);
 
     private ByteSize() {}
 
     /**
-     * Reads 1024, 10GiB, 10G, 1.5G (powers of 1024) or 10GB (powers of 1000). Upper and lower case mean the same.
+     * Reads 1024, 10GiB, 1.5Gi, 10G (powers of 1024), or 10GB and "10 gigabytes" (powers of 1000). Upper and lower case mean the same.
      *
-     * @throws NumberFormatException if the text is not a size
+     * @throws NumberFormatException if the text is not a size, or is ambiguous
      * @throws ArithmeticException if it is 2^63 bytes or more
      */
     public static long parse(String text) {
-        Matcher matcher = TEXT.matcher(text.trim());
+        Matcher matcher = TEXT.matcher(NumberText.normalize(text));
         if (!matcher.matches()) {
             throw new NumberFormatException("'" + text + "' is not a size; write 10GiB, 500MB or a number of bytes");
         }
-        BigDecimal value = new BigDecimal(matcher.group(1));
-        if (matcher.group(2) != null) {
-            boolean decimal = "B".equalsIgnoreCase(matcher.group(3));
-            int power = 1 + PREFIXES.indexOf(matcher.group(2).toUpperCase(Locale.ROOT));
-            value = value.multiply(BigDecimal.valueOf(decimal ? 1000 : 1024).pow(power));
+        String unit = matcher.group("word") != null ? matcher.group("word") : matcher.group("prefix");
+        BigDecimal value;
+        if (unit == null) {
+            value = NumberText.count(matcher.group("number"), text);
+        } else {
+            unit = unit.toUpperCase(Locale.ROOT);
+            boolean decimal = unit.length() > 1
+                    ? !unit.endsWith("BI")
+                    : matcher.group("suffix").regionMatches(true, 0, "B", 0, 1);
+            value = NumberText.decimal(matcher.group("number"), text)
+                    .multiply(BigDecimal.valueOf(decimal ? 1000 : 1024).pow(1 + PREFIXES.indexOf(unit.charAt(0))));
+        }
+        // 0.1KiB is 102 bytes. But 1.5 lacks its unit, and a quota that became 0 would be unlimited.
+        if (value.stripTrailingZeros().scale() > 0 && (unit == null || value.compareTo(BigDecimal.ONE) < 0)) {
+            throw new NumberFormatException(
+                    "'" + text + "' is not a whole number of bytes; write a size such as 1.5GiB or 500MB");
         }
         if (value.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
             throw new ArithmeticException("'" + text + "' is more than 2^63 - 1 bytes");

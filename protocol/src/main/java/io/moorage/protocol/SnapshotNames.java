@@ -13,7 +13,7 @@ public final class SnapshotNames {
 
     private SnapshotNames() {}
 
-    /** Whether a new snapshot may have this name. No such name can be mistaken for a time. */
+    /** Whether a new snapshot may have this name. It may look like a date: see {@link PointInTime#isTimeOrName}. */
     public static boolean isValid(String name) {
         return NAME.matcher(name).matches();
     }

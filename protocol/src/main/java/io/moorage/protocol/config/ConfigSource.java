@@ -1,19 +1,19 @@
 package io.moorage.protocol.config;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.DurationText;
+import io.moorage.protocol.NumberText;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.StreamSupport;
 
@@ -26,9 +26,6 @@ import java.util.stream.StreamSupport;
  */
 public final class ConfigSource {
     private static final String PREFIX = "MOORAGE_";
-    private static final Pattern DURATION = Pattern.compile("(\\d+)\\s*(ms|s|m|h|d)");
-    private static final Map<String, Long> UNIT_MS =
-            Map.of("ms", 1L, "s", 1000L, "m", 60_000L, "h", 3_600_000L, "d", 86_400_000L);
 
     private final Map<String, String> file = new TreeMap<>();
     private final Map<String, String> environment;
@@ -46,7 +43,11 @@ public final class ConfigSource {
         ConfigSource settings = new ConfigSource(environment);
         if (file != null) {
             try {
-                settings.flatten("", new YAMLMapper().readTree(file.toFile()));
+                settings.flatten("", Documents.readYaml(UserText.read(file), file.toString()));
+            } catch (Documents.InvalidException | UserText.NotTextException e) {
+                throw new ConfigException(List.of("configuration file " + e.getMessage()));
+            } catch (NoSuchFileException e) {
+                throw new ConfigException(List.of("configuration file " + file + " cannot be read: it does not exist"));
             } catch (IOException e) {
                 throw new ConfigException(List.of("configuration file " + file + " cannot be read: " + e.getMessage()));
             }
@@ -63,6 +64,8 @@ public final class ConfigSource {
             return;
         } else if (path.isEmpty()) {
             problems.add("the configuration file must hold a mapping, not " + node.getNodeType());
+        } else if (file.containsKey(path)) {
+            problems.add("key '" + path + "' is in the configuration file twice; keep one");
         } else if (node.isArray()) {
             List<String> items = StreamSupport.stream(node.spliterator(), false)
                     .map(JsonNode::asText)
@@ -111,6 +114,12 @@ public final class ConfigSource {
         return environment.getOrDefault(variable(key), file.getOrDefault(key, fallback));
     }
 
+    /** A file or directory, in which ~ is the home directory. @param fallback may be null */
+    public String path(String key, String fallback) {
+        String text = text(key, fallback);
+        return text != null && text.startsWith("~") ? UserText.path(text).toString() : text;
+    }
+
     /** A YAML list, or text with commas. Empty if there is none. */
     public List<String> list(String key) {
         return Pattern.compile(",")
@@ -122,10 +131,10 @@ public final class ConfigSource {
 
     public boolean flag(String key, boolean fallback) {
         String text = text(key, Boolean.toString(fallback)).trim();
-        if (!text.equals("true") && !text.equals("false")) {
+        if (!text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
             problems.add(key + " '" + text + "' must be true or false");
         }
-        return text.equals("true");
+        return text.equalsIgnoreCase("true");
     }
 
     public long number(String key, long fallback, long min, long max) {
@@ -134,9 +143,9 @@ public final class ConfigSource {
             return fallback;
         }
         try {
-            return inRange(key, text, Long.parseLong(text.trim()), fallback, min, max);
+            return NumberText.parseWhole(text, min, max);
         } catch (NumberFormatException e) {
-            problems.add(key + " '" + text + "' is not a whole number");
+            problems.add(key + " " + e.getMessage());
             return fallback;
         }
     }
@@ -148,41 +157,43 @@ public final class ConfigSource {
             return fallback;
         }
         try {
-            return inRange(key, text, ByteSize.parse(text), fallback, min, max);
+            long bytes = ByteSize.parse(text);
+            if (bytes >= min && bytes <= max) {
+                return bytes;
+            }
         } catch (NumberFormatException e) {
             problems.add(key + " " + e.getMessage());
             return fallback;
         } catch (ArithmeticException e) {
-            return outOfRange(key, text, fallback, min, max);
+            // Reported below.
         }
+        addOutOfRange(key, text, ByteSize.format(min), ByteSize.format(max));
+        return fallback;
     }
 
-    /** Written as 1500ms, 30s, 10m, 24h, 7d, or in ISO 8601. */
+    /** Written as {@link DurationText#parse(String)} allows. */
     public Duration duration(String key, Duration fallback, long minMs, long maxMs) {
         String text = text(key, "");
         if (text.isBlank()) {
             return fallback;
         }
-        Matcher matcher = DURATION.matcher(text.trim());
         try {
-            long ms = matcher.matches()
-                    ? Math.multiplyExact(Long.parseLong(matcher.group(1)), UNIT_MS.get(matcher.group(2)))
-                    : Duration.parse(text.trim()).toMillis();
-            return Duration.ofMillis(inRange(key, text, ms, fallback.toMillis(), minMs, maxMs));
-        } catch (DateTimeParseException e) {
-            problems.add(key + " '" + text + "' is not a duration; write for example 1500ms, 30s, 10m, 24h");
-            return fallback;
-        } catch (ArithmeticException | NumberFormatException e) {
-            return Duration.ofMillis(outOfRange(key, text, fallback.toMillis(), minMs, maxMs));
+            long ms = DurationText.parseSaturating(text).toMillis();
+            if (ms >= minMs && ms <= maxMs) {
+                return Duration.ofMillis(ms);
+            }
+            addOutOfRange(
+                    key,
+                    text,
+                    DurationText.format(Duration.ofMillis(minMs)),
+                    DurationText.format(Duration.ofMillis(maxMs)));
+        } catch (IllegalArgumentException e) {
+            problems.add(key + " " + e.getMessage());
         }
-    }
-
-    private long inRange(String key, String text, long value, long fallback, long min, long max) {
-        return value < min || value > max ? outOfRange(key, text, fallback, min, max) : value;
-    }
-
-    private long outOfRange(String key, String text, long fallback, long min, long max) {
-        problems.add(key + " '" + text + "' is out of range: " + min + " to " + max);
         return fallback;
+    }
+
+    private void addOutOfRange(String key, String text, String min, String max) {
+        problems.add(key + " '" + text + "' is out of range: " + min + " to " + max);
     }
 }

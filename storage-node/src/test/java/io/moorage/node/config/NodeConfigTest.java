@@ -80,14 +80,14 @@ class NodeConfigTest {
 
     @ParameterizedTest
     @CsvSource({
-        "raft.election-timeout, 299ms, 300 to 60000",
-        "raft.election-timeout, 61s, 300 to 60000",
-        "raft.election-timeout, 99999999999999999999s, 300 to 60000",
-        "raft.election-timeout, 9223372036854775807d, 300 to 60000",
+        "raft.election-timeout, 299ms, 300ms to 1m",
+        "raft.election-timeout, 61s, 300ms to 1m",
+        "raft.election-timeout, 99999999999999999999s, 300ms to 1m",
+        "raft.election-timeout, 9223372036854775807d, 300ms to 1m",
         "raft.max-batch-commands, 4097, 1 to 4096",
-        "raft.max-batch-bytes, 5MiB, 65536 to 4194304",
-        "raft.log-segment-bytes, 1MiB, 8388608 to 1073741824",
-        "raft.max-queued-bytes, 16777217TiB, 1048576 to 1073741824",
+        "raft.max-batch-bytes, 5MiB, 64.0 KiB to 4.0 MiB",
+        "raft.log-segment-bytes, 1MiB, 8.0 MiB to 1.0 GiB",
+        "raft.max-queued-bytes, 16777217TiB, 1.0 MiB to 1.0 GiB",
         "raft.snapshot-log-entries, 99, 100 to 9223372036854775807",
     })
     void valueOutOfRangeIsRefusedAndTheRangeIsNamed(String key, String value, String range) {

@@ -1,0 +1,111 @@
+package io.moorage.protocol.config;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.BeanProperty;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.deser.ContextualDeserializer;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.DurationText;
+import io.moorage.protocol.NumberText;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Binds the whole numbers of JSON and YAML documents. It refuses fractions, which Jackson would cut off. A field whose name ends with its
+ * unit ({@code Bytes}, {@code Size}, {@code MiB}, {@code Seconds}, {@code Ms}) also takes a text with any unit of that kind, such as "10GB" or "7d".
+ */
+@NullMarked
+final class WholeNumbers<T> extends JsonDeserializer<T> implements ContextualDeserializer {
+    private final long max;
+    private final LongFunction<T> box;
+    private final @Nullable T absent;
+    private final String field;
+
+    private WholeNumbers(long max, LongFunction<T> box, @Nullable T absent, String field) {
+        this.max = max;
+        this.box = box;
+        this.absent = absent;
+        this.field = field;
+    }
+
+    static SimpleModule module() {
+        return new SimpleModule("whole numbers")
+                .addDeserializer(Long.class, new WholeNumbers<Long>(Long.MAX_VALUE, n -> n, null, ""))
+                .addDeserializer(long.class, new WholeNumbers<Long>(Long.MAX_VALUE, n -> n, 0L, ""))
+                .addDeserializer(
+                        Integer.class, new WholeNumbers<Integer>(Integer.MAX_VALUE, Math::toIntExact, null, ""))
+                .addDeserializer(int.class, new WholeNumbers<Integer>(Integer.MAX_VALUE, Math::toIntExact, 0, ""));
+    }
+
+    @Override
+    public JsonDeserializer<?> createContextual(DeserializationContext context, @Nullable BeanProperty property) {
+        return property == null ? this : new WholeNumbers<>(max, box, absent, property.getName());
+    }
+
+    @Override
+    public @Nullable T getNullValue(DeserializationContext context) {
+        return absent;
+    }
+
+    @Override
+    public @Nullable T deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+        boolean isText = parser.hasToken(JsonToken.VALUE_STRING);
+        if (!isText && !parser.currentToken().isNumeric()) {
+            throw JsonMappingException.from(parser, Documents.found(parser) + " is not a whole number");
+        }
+        String text = parser.getText();
+        if (text.isBlank()) {
+            return absent;
+        }
+        try {
+            return box.apply(
+                    isText ? fromText(text.strip()) : NumberText.whole(parser.getDecimalValue(), text, -max - 1, max));
+        } catch (IllegalArgumentException | ArithmeticException e) {
+            throw JsonMappingException.from(parser, e.getMessage(), e);
+        }
+    }
+
+    private long fromText(String text) {
+        if (text.chars().anyMatch(c -> Character.isLetter(c) || c == ':')) {
+            if (endsWithWord("Bytes") || endsWithWord("Size")) {
+                return inUnits(ByteSize.parse(text), 1, "bytes", text);
+            }
+            if (endsWithWord("MiB")) {
+                return inUnits(ByteSize.parse(text), 1 << 20, "MiB", text);
+            }
+            if (endsWithWord("Seconds")) {
+                return inUnits(DurationText.parse(text), ChronoUnit.SECONDS, "seconds", text);
+            }
+            if (endsWithWord("Ms")) {
+                return inUnits(DurationText.parse(text), ChronoUnit.MILLIS, "milliseconds", text);
+            }
+        }
+        return NumberText.parseWhole(text, -max - 1, max);
+    }
+
+    private boolean endsWithWord(String word) {
+        return field.endsWith(word) || ("_" + field).endsWith("_" + word.toLowerCase(Locale.ROOT));
+    }
+
+    private long inUnits(Duration amount, ChronoUnit unit, String name, String text) {
+        return inUnits(amount.toNanos(), unit.getDuration().toNanos(), name, text);
+    }
+
+    private long inUnits(long amount, long unit, String name, String text) {
+        if (amount % unit != 0) {
+            throw new IllegalArgumentException("'" + text + "' is not a whole number of " + name + "; write "
+                    + amount / unit + " or " + (amount / unit + 1));
+        }
+        return NumberText.whole(BigDecimal.valueOf(amount / unit), text, 0, max);
+    }
+}
