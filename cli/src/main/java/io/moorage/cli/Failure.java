@@ -1,5 +1,7 @@
 package io.moorage.cli;
 
+import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 
 /** Ends a command with an exit code and a message for the user: what happened, to which named thing, and what to do. */
@@ -9,9 +11,15 @@ public final class Failure extends RuntimeException {
     private final ExitCode exitCode;
     private final String problem;
     private final String requestId;
+    private final String[] lines;
 
     private Failure(ExitCode exitCode, String problem, String message, String requestId, Throwable cause) {
-        super(message, cause);
+        this(exitCode, problem, Collections.singletonList(message), requestId, cause);
+    }
+
+    private Failure(ExitCode exitCode, String problem, List<String> lines, String requestId, Throwable cause) {
+        super(String.join("\n", lines), cause);
+        this.lines = lines.stream().map(String::valueOf).toArray(String[]::new);
         this.exitCode = exitCode;
         this.problem = problem;
         this.requestId = requestId;
@@ -23,8 +31,13 @@ public final class Failure extends RuntimeException {
 
     /** @param cause shown with --debug; may be null */
     public static Failure of(ExitCode exitCode, String message, Throwable cause) {
+        return ofLines(exitCode, Collections.singletonList(message), cause);
+    }
+
+    /** A message of several lines. Line breaks inside a message or a line are shown escaped, because they may be part of a key. */
+    public static Failure ofLines(ExitCode exitCode, List<String> lines, Throwable cause) {
         String problem = exitCode.name().toLowerCase(Locale.ROOT).replace('_', '-');
-        return new Failure(exitCode, problem, message, "", cause);
+        return new Failure(exitCode, problem, lines, "", cause);
     }
 
     public static Failure usage(String message) {
@@ -39,6 +52,10 @@ public final class Failure extends RuntimeException {
     /** Returns the same failure with a message that fits the command better. */
     public Failure withMessage(String message) {
         return new Failure(exitCode, problem, message, requestId, this);
+    }
+
+    List<String> lines() {
+        return List.of(lines);
     }
 
     public ExitCode exitCode() {

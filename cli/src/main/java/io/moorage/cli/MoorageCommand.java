@@ -24,6 +24,7 @@ import io.moorage.cli.commands.VolumeCommands;
 import io.moorage.protocol.BuildVersion;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.time.Duration;
@@ -139,7 +140,12 @@ public final class MoorageCommand extends CliCommand {
 
     private static int handleException(Session session, Exception thrown) {
         if (session.debug()) {
-            thrown.printStackTrace(session.console().err());
+            StringWriter trace = new StringWriter();
+            thrown.printStackTrace(new PrintWriter(trace));
+            trace.toString()
+                    .lines()
+                    .map(TerminalText::escapeControls)
+                    .forEach(session.console().err()::println);
         }
         Throwable cause = thrown instanceof UncheckedIOException ? thrown.getCause() : thrown;
         if (cause instanceof Console.BrokenPipeException) {
@@ -172,7 +178,7 @@ public final class MoorageCommand extends CliCommand {
         } else {
             // The request id helps to find an unexpected error in the server's log.
             boolean showRequest = !failure.requestId().isEmpty() && failure.exitCode() == ExitCode.FAILED;
-            session.warn(failure.getMessage() + (showRequest ? " (request " + failure.requestId() + ")" : ""));
+            session.printFailure(failure.lines(), showRequest ? " (request " + failure.requestId() + ")" : "");
         }
         return failure.exitCode().number();
     }

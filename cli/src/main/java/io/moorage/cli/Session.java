@@ -13,8 +13,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
@@ -195,9 +197,19 @@ public final class Session {
         return Optional.of(file);
     }
 
-    /** Prints a line of the result. */
+    /** Prints a line of the result, escaped by {@link TerminalText}. */
     public void print(String line) {
-        console.out().println(line);
+        printVerbatim(TerminalText.escape(line));
+    }
+
+    /** Prints a line of the result whose fields are separated by tabs. */
+    public void printFields(List<String> fields) {
+        printVerbatim(fields.stream().map(TerminalText::escape).collect(Collectors.joining("\t")));
+    }
+
+    /** Prints JSON, YAML, or text that is escaped already. */
+    public void printVerbatim(String text) {
+        console.out().println(text);
     }
 
     public void print(Table table) {
@@ -232,12 +244,18 @@ public final class Session {
     /** Prints a message for people; nothing with --json. */
     public void info(String line) {
         if (!json) {
-            console.err().println(line);
+            console.err().println(TerminalText.escape(line));
         }
     }
 
     /** Prints a warning, also with --json. */
     public void warn(String line) {
-        console.err().println("moorage: " + line);
+        console.err().println("moorage: " + TerminalText.escape(line));
+    }
+
+    /** Prints the message with which a command fails. */
+    void printFailure(List<String> lines, String suffix) {
+        String text = lines.stream().map(TerminalText::escapeControls).collect(Collectors.joining("\n"));
+        console.err().println("moorage: " + text + TerminalText.escape(suffix));
     }
 }

@@ -3,14 +3,14 @@ package io.moorage.cli;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Formats rows as columns, each as wide as its longest cell. */
+/** Formats rows as columns, each as wide as its longest cell. Cells are escaped by {@link TerminalText}. */
 public final class Table {
     private final List<String[]> rows = new ArrayList<>();
 
     public Table row(Object... cells) {
         String[] row = new String[cells.length];
         for (int i = 0; i < cells.length; i++) {
-            row[i] = String.valueOf(cells[i]);
+            row[i] = TerminalText.escape(String.valueOf(cells[i]));
         }
         rows.add(row);
         return this;
@@ -27,11 +27,16 @@ public final class Table {
         }
         StringBuilder text = new StringBuilder();
         for (String[] row : rows) {
-            StringBuilder line = new StringBuilder();
+            // A line ends with its last cell, which keeps spaces of its own.
+            int padding = 0;
             for (int i = 0; i < row.length; i++) {
-                line.append(row[i]).append(" ".repeat(widths[i] - row[i].length() + 2));
+                if (!row[i].isEmpty()) {
+                    text.append(" ".repeat(padding)).append(row[i]);
+                    padding = 0;
+                }
+                padding += widths[i] - row[i].length() + 2;
             }
-            text.append(line.toString().stripTrailing()).append('\n');
+            text.append('\n');
         }
         return text.toString();
     }

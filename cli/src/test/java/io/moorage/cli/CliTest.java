@@ -372,6 +372,58 @@ class CliTest {
         assertThat(requests).contains("PUT /storage/volumes/photos/files/a");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "kv ls v",
+        "kv watch v --count 1",
+        "kv put v:a b",
+        "kv del v:a",
+        "ls v:",
+        "ls -l -R v:",
+        "ls",
+        "stat v:a",
+        "diff v@s",
+        "volume ls",
+        "volume show v",
+        "volume unreadable v",
+        "snapshot ls v",
+        "user ls",
+        "whoami"
+    })
+    void textOfUsersIsEscaped(String command) throws Exception {
+        String text = "x\033[2J\nforged\t\\n" + (char) 0x9b + (char) 0x202e;
+        Map<String, Object> item = new HashMap<>(Map.of("key", text, "name", text, "value", text, "existed", true));
+        item.put("metadata", Map.of(text, text));
+        Map<String, Object> page = new HashMap<>(item);
+        page.put("previous", item);
+        page.put(
+                "items",
+                List.of(command.startsWith("stat") ? Map.of("key", "a", "metadata", Map.of("m", text)) : item));
+        answer = JSON.writeValueAsString(page);
+        assertThat(moorage(command.split(" "))).as("%s", err).isZero();
+        assertThat(text(out) + text(err))
+                .contains("x\\u001b[2J\\nforged\\t\\\\n\\u009b\\u202e")
+                .doesNotContain("\033", "\nforged");
+    }
+
+    @Test
+    void fieldsAreUnambiguousAndJsonIsExact() throws Exception {
+        answer = "{\"items\":[{\"key\":\"a\\tb\\\\\",\"version\":\"1\",\"value\":\"base64:\"}]}";
+        assertThat(moorage("kv", "ls", "v")).isZero();
+        assertThat(text(out)).isEqualTo("a\\tb\\\\\t1\tbase64:YmFzZTY0Og==\n");
+        assertThat(moorage("kv", "ls", "v", "--json")).isZero();
+        assertThat(document().path("key").asText()).isEqualTo("a\tb\\");
+
+        answer = "{\"items\":[{\"change\":\"removed\",\"key\":\"a -> b\",\"contentId\":\"1\"},"
+                + "{\"change\":\"added\",\"key\":\"c\",\"contentId\":\"1\"}]}";
+        assertThat(moorage("diff", "v@s")).isZero();
+        assertThat(text(out)).isEqualTo("renamed  a -\\u003e b -> c\n");
+
+        answers(404, "not-found", "there is no 'a\\nb\\u001b'");
+        assertThat(moorage("kv", "get", "v:a")).isEqualTo(3);
+        assertThat(text(err)).isEqualTo("moorage: there is no 'a\\nb\\u001b'\n");
+    }
+
     private JsonNode document() throws IOException {
         assertThat(text(err)).isEmpty();
         return JSON.reader(com.fasterxml.jackson.databind.DeserializationFeature.FAIL_ON_TRAILING_TOKENS)

@@ -365,7 +365,7 @@ public final class LocalClusterClient {
             }
             checkProcesses();
             if (System.nanoTime() > deadline) {
-                throw Failure.of(ExitCode.UNAVAILABLE, missing + describeWaitingPods(), cause);
+                throw unavailable(missing + describeWaitingPods(), cause);
             }
             pause();
         }
@@ -382,17 +382,22 @@ public final class LocalClusterClient {
 
     private void checkProcesses() throws IOException {
         if (!cluster.supervisor().isRunning()) {
-            throw Failure.of(ExitCode.UNAVAILABLE, LocalCluster.describeEnded(cluster.supervisor()));
+            throw unavailable(LocalCluster.describeEnded(cluster.supervisor()), null);
         }
         for (Pod pod : podsIfAvailable()) {
             int restarts = pod.restarts() - initialRestarts.computeIfAbsent(pod.name(), name -> pod.restarts());
             if (pod.waiting().equals("CrashLoopBackOff") && restarts >= MAX_RESTARTS) {
-                throw Failure.of(
-                        ExitCode.UNAVAILABLE,
+                throw unavailable(
                         "a process ended " + restarts + " times: "
-                                + LocalCluster.describeEnded(cluster.process(pod.name())));
+                                + LocalCluster.describeEnded(cluster.process(pod.name())),
+                        null);
             }
         }
+    }
+
+    /** @param report may quote logs on lines of their own */
+    private static Failure unavailable(String report, Throwable cause) {
+        return Failure.ofLines(ExitCode.UNAVAILABLE, report.lines().toList(), cause);
     }
 
     private String describeWaitingPods() throws IOException {

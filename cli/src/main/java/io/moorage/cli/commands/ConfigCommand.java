@@ -29,7 +29,7 @@ public final class ConfigCommand extends CliCommand {
     protected ExitCode run() throws IOException {
         String content = ClusterConfig.template(session.dataDirectory());
         if (file.equals("-")) {
-            content.lines().forEach(session::print);
+            content.lines().forEach(session::printVerbatim);
             return ExitCode.DONE;
         }
         try {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
+import io.moorage.cli.TerminalText;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.rest.ApiClient;
@@ -73,13 +74,21 @@ public final class DiffCommand extends CliCommand {
             }
             session.print("");
         } else {
-            compare(
-                    api,
-                    url,
-                    line -> session.print(String.format(
-                            "%-8s %s%s", line.change, line.from == null ? "" : line.from + " -> ", line.key)));
+            compare(api, url, line -> session.printVerbatim(format(line)));
         }
         return ExitCode.DONE;
+    }
+
+    private static String format(Line line) {
+        String keys = line.from == null
+                ? TerminalText.escape(line.key)
+                : withoutArrows(line.from) + " -> " + withoutArrows(line.key);
+        return String.format("%-8s %s", TerminalText.escape(line.change), keys);
+    }
+
+    /** Escapes a key of a rename, so that the only arrow of the line is the one between the keys. */
+    private static String withoutArrows(String key) {
+        return TerminalText.escape(key).replace("->", "-\\u003e");
     }
 
     private void compare(ApiClient api, String url, Output output) throws IOException {

@@ -7,6 +7,7 @@ import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
+import io.moorage.cli.TerminalText;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.rest.ApiRequest;
 import io.moorage.cli.rest.RequestBody;
@@ -18,8 +19,10 @@ import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -44,6 +47,7 @@ import picocli.CommandLine.Parameters;
             KvLockCommand.class
         })
 public final class KvCommands extends CliCommand.Group {
+    private static final String BASE64_PREFIX = "base64:";
     private static final int MAX_TRANSACTION_BYTES = 6 << 20;
     private static final int KEYS_PER_PAGE = 1000;
     private static final int CHANGES_PER_PAGE = 500;
@@ -77,16 +81,15 @@ public final class KvCommands extends CliCommand.Group {
         return bytes;
     }
 
-    /** Formats the value in an API answer on one line; binary values in Base64. */
+    /** Formats the value in an API answer. Binary values, and text that looks like one, are shown in Base64. */
     private static String formatValue(JsonNode node) {
         if (node.has("valueBase64")) {
-            return "base64:" + node.path("valueBase64").asText();
+            return BASE64_PREFIX + node.path("valueBase64").asText();
         }
-        return node.path("value")
-                .asText("")
-                .replace("\\", "\\\\")
-                .replace("\n", "\\n")
-                .replace("\r", "\\r");
+        String text = node.path("value").asText("");
+        return text.startsWith(BASE64_PREFIX)
+                ? BASE64_PREFIX + Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8))
+                : text;
     }
 
     @Command(name = "put", description = "Writes a value, and prints the one that it replaced.")
@@ -193,7 +196,8 @@ public final class KvCommands extends CliCommand.Group {
                         ExitCode.CONFLICT,
                         answer.has("current")
                                 ? place + " has version "
-                                        + answer.path("version").asText() + ": " + formatValue(answer.path("current"))
+                                        + answer.path("version").asText() + ": "
+                                        + TerminalText.escape(formatValue(answer.path("current")))
                                 : "there is no " + place);
             }
             session.info("version " + answer.path("version").asText());
@@ -245,12 +249,14 @@ public final class KvCommands extends CliCommand.Group {
                                 + PercentCoding.encode(after) + "&limit=" + Math.min(left, KEYS_PER_PAGE)
                                 + (keysOnly ? "&keysOnly=true" : ""));
                 for (JsonNode item : page.path("items")) {
-                    session.print(
-                            session.json()
-                                    ? item.toString()
-                                    : item.path("key").asText() + "\t"
-                                            + item.path("version").asText()
-                                            + (keysOnly ? "" : "\t" + formatValue(item)));
+                    String key = item.path("key").asText();
+                    String version = item.path("version").asText();
+                    if (session.json()) {
+                        session.printVerbatim(item.toString());
+                    } else {
+                        session.printFields(
+                                keysOnly ? List.of(key, version) : List.of(key, version, formatValue(item)));
+                    }
                     left--;
                 }
                 after = page.path("next").asText("");
@@ -289,7 +295,11 @@ public final class KvCommands extends CliCommand.Group {
                                 + PercentCoding.encode(position) + "&prefix=" + PercentCoding.encode(prefix.key())
                                 + "&wait=20s&limit=" + Math.min(left, CHANGES_PER_PAGE));
                 for (JsonNode change : page.path("items")) {
-                    session.print(session.json() ? change.toString() : format(change));
+                    if (session.json()) {
+                        session.printVerbatim(change.toString());
+                    } else {
+                        session.printFields(fields(change));
+                    }
                     left--;
                 }
                 session.console().bytes().flush();
@@ -298,11 +308,18 @@ public final class KvCommands extends CliCommand.Group {
             return ExitCode.DONE;
         }
 
-        private static String format(JsonNode change) {
-            return change.path("id").asText() + "\t" + change.path("kind").asText() + "\t"
-                    + change.path("key").asText()
-                    + (change.has("otherKey") ? "\t" + change.path("otherKey").asText() : "")
-                    + (change.has("value") || change.has("valueBase64") ? "\t" + formatValue(change) : "");
+        private static List<String> fields(JsonNode change) {
+            List<String> fields = new ArrayList<>();
+            for (String name : List.of("id", "kind", "key")) {
+                fields.add(change.path(name).asText());
+            }
+            if (change.has("otherKey")) {
+                fields.add(change.path("otherKey").asText());
+            }
+            if (change.has("value") || change.has("valueBase64")) {
+                fields.add(formatValue(change));
+            }
+            return fields;
         }
     }
 

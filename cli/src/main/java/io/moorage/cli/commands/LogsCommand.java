@@ -3,11 +3,14 @@ package io.moorage.cli.commands;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.TerminalText;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.process.ProcessFiles;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -42,19 +45,37 @@ public final class LogsCommand extends CliCommand {
             throw Failure.of(ExitCode.NOT_FOUND, process.name() + " has no log: it was never started");
         }
         long position = Files.exists(log) ? Files.size(log) : 0;
-        ProcessFiles.lastLines(log, lines).forEach(session::print);
+        ProcessFiles.lastLines(log, lines).forEach(this::print);
         // Standard output and error usually tell why a process could not start.
-        output.forEach(session::print);
+        output.forEach(this::print);
         if (follow) {
             follow(log, position);
         }
         return ExitCode.DONE;
     }
 
+    private void print(String line) {
+        session.printVerbatim(TerminalText.escapeControls(line));
+    }
+
+    /** Prints the lines that a chunk completes. The rest stays in {@code line}, unless it is longer than a chunk. */
+    private void printLines(byte[] chunk, int length, ByteArrayOutputStream line) {
+        for (int i = 0; i < length; i++) {
+            if (chunk[i] != '\n') {
+                line.write(chunk[i]);
+            }
+            if (chunk[i] == '\n' || line.size() > CHUNK_BYTES) {
+                print(line.toString(StandardCharsets.UTF_8));
+                line.reset();
+            }
+        }
+    }
+
     private void follow(Path log, long start) throws IOException, InterruptedException {
         OutputStream out = session.console().bytes();
         out.flush();
         byte[] chunk = new byte[CHUNK_BYTES];
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
         long position = start;
         while (true) {
             if (Files.exists(log)) {
@@ -65,7 +86,7 @@ public final class LogsCommand extends CliCommand {
                     }
                     file.seek(position);
                     for (int n = file.read(chunk); n > 0; n = file.read(chunk)) {
-                        out.write(chunk, 0, n);
+                        printLines(chunk, n, line);
                         position += n;
                     }
                 }

@@ -129,7 +129,7 @@ public final class RestoreCommand extends CliCommand {
             }
         }
         if (!problems.isEmpty()) {
-            throw Failure.of(ExitCode.FAILED, String.join("\n", problems));
+            throw Failure.ofLines(ExitCode.FAILED, problems, null);
         }
         return ExitCode.DONE;
     }
@@ -222,7 +222,7 @@ public final class RestoreCommand extends CliCommand {
 
     private void printYaml(List<JsonNode> items) throws IOException {
         for (JsonNode item : items) {
-            session.print(YAML.writeValueAsString(item).stripTrailing());
+            session.printVerbatim(YAML.writeValueAsString(item).stripTrailing());
         }
     }
 

@@ -11,6 +11,7 @@ import io.moorage.crds.Moorage;
 import io.moorage.operator.backup.RestoreReconciler;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 
 /** {@code moorage restore --in-place}: builds a Restore resource and its Secret, and runs them in the local cluster. */
@@ -78,19 +79,22 @@ final class RestoreInPlace {
             print("skip", status.path("skipped"));
             print("fail", status.path("failed"));
         }
-        String message = LocalClusterClient.message(outcome, Moorage.READY);
+        List<String> lines = new ArrayList<>(List.of(LocalClusterClient.message(outcome, Moorage.READY)));
         if (!status.has("completionTime")) {
-            message +=
-                    "\nthe restore was stopped; run this command again to restore the rest. That makes another snapshot, but only the first one undoes everything";
+            lines.add(
+                    "the restore was stopped; run this command again to restore the rest. That makes another snapshot, but only the first one undoes everything");
         }
         if (status.has("undoSnapshot")) {
-            message += "\nthe former state is snapshot " + request.volume + "@"
-                    + status.path("undoSnapshot").asText();
+            lines.add("the former state is snapshot " + request.volume + "@"
+                    + status.path("undoSnapshot").asText());
         }
         if (!LocalClusterClient.isTrue(outcome, Moorage.READY)) {
-            throw Failure.of(ExitCode.FAILED, message);
+            throw Failure.ofLines(ExitCode.FAILED, lines, null);
         }
-        session.printAnswer(status, message);
+        if (session.json()) {
+            session.printJson(status);
+        }
+        lines.forEach(session::info);
     }
 
     private void print(String verb, JsonNode changes) {

@@ -2,6 +2,7 @@ package io.moorage.cli.commands;
 
 import io.moorage.cli.Console;
 import io.moorage.cli.Session;
+import io.moorage.cli.TerminalText;
 import io.moorage.cli.Units;
 import io.moorage.protocol.DaemonThreads;
 import java.io.IOException;
@@ -29,8 +30,9 @@ final class Steps {
             step.run();
             return;
         }
+        String shown = TerminalText.escape(description);
         long started = System.nanoTime();
-        Thread clock = DaemonThreads.named("clock").newThread(() -> redraw(console, description, started));
+        Thread clock = DaemonThreads.named("clock").newThread(() -> redraw(console, shown, started));
         clock.start();
         boolean done = false;
         try {
@@ -44,7 +46,7 @@ final class Steps {
                 Thread.currentThread().interrupt();
             }
             console.err().print("\r\033[K");
-            console.err().println("  " + description + (done ? "  " + elapsed(started) : "  failed"));
+            console.err().println("  " + shown + (done ? "  " + elapsed(started) : "  failed"));
         }
     }
 

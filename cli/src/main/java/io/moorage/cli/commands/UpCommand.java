@@ -277,7 +277,7 @@ public final class UpCommand extends CliCommand {
     /** Quotes a path for a shell, if it needs that. */
     private static String quote(Path path) {
         String text = path.toString();
-        return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+        return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\"'\"'") + "'";
     }
 
     private static String describeNodes(int count) {
