@@ -8,6 +8,7 @@ import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.RepositoryException;
 import io.moorage.backup.repository.RetainedException;
 import io.moorage.backup.repository.StoredBackup;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -63,7 +64,7 @@ public final class Maintenance {
             packs.dropDamaged();
             throw new DamagedBackupException(damage.get()
                     + ". No backup was deleted. The next backup stores lost data again if the volume still has it"
-                    + (lockFailure == null ? "" : ". Object locks were not extended: " + lockFailure.getMessage()));
+                    + (lockFailure == null ? "" : ". Object locks were not extended: " + Reasons.of(lockFailure)));
         }
         for (StoredBackup backup : expired) {
             repository.deleteBackup(backup);
@@ -91,7 +92,7 @@ public final class Maintenance {
         try {
             packs.extendObjectLocks(now, rotation);
         } catch (IOException e) {
-            notDone += ". Object locks were not extended: " + e.getMessage();
+            notDone += ". Object locks were not extended: " + Reasons.of(e);
         }
         packs.verify(pack -> rotation.isDue(pack, verifyDays));
         return findDamage(repository.backups(), name -> {}).orElse("the backups are complete") + ". " + notDone;

@@ -5,6 +5,7 @@ import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.ratis.RatisSettings;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.NodeConnections;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.config.ConfigException;
 import io.netty.util.ResourceLeakDetector;
 import java.io.IOException;
@@ -62,7 +63,7 @@ public final class StorageNodeMain {
         } catch (IOException | RuntimeException e) {
             boolean isPortInUse = e instanceof BindException || e.getCause() instanceof BindException;
             LOG.error("the node cannot start", e);
-            System.err.println("the node cannot start: " + e.getMessage());
+            System.err.println("the node cannot start: " + Reasons.of(e));
             System.exit(isPortInUse ? EXIT_PORT : EXIT_SOFTWARE);
         }
     }

@@ -6,6 +6,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
 import io.moorage.backup.repository.TargetLocation.Credential;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.CaCertificates;
 import io.moorage.protocol.v1.StandbyRequest;
 import io.moorage.protocol.v1.StandbyResponse;
@@ -63,7 +64,7 @@ public final class StandbyConnection implements StandbyTarget.Transport {
         try {
             return (authorities.isEmpty() ? client : client.sslContext(CaCertificates.context(authorities))).build();
         } catch (GeneralSecurityException e) {
-            throw new IllegalArgumentException("ca.crt in the Secret of the site cannot be read: " + e.getMessage(), e);
+            throw new IllegalArgumentException("ca.crt in the Secret of the site cannot be read: " + Reasons.of(e), e);
         }
     }
 
@@ -109,7 +110,7 @@ public final class StandbyConnection implements StandbyTarget.Transport {
             }
             throw new IOException(uri.getAuthority() + " has not answered for " + timeout.toSeconds() + " s");
         } catch (ExecutionException e) {
-            throw new IOException("the request to " + uri.getAuthority() + " failed: " + e.getCause(), e);
+            throw new IOException("the request to " + uri.getAuthority() + " failed: " + Reasons.of(e), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the request to " + uri.getAuthority() + " was interrupted");

@@ -1,5 +1,6 @@
 package io.moorage.backup.repository;
 
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -34,7 +35,7 @@ final class IndexMemory implements AutoCloseable {
             close();
             throw new UncheckedIOException(
                     "the repository's index needs a file of " + (size >> 20) + " MiB in "
-                            + System.getProperty("java.io.tmpdir") + ": " + e + "; make room there",
+                            + System.getProperty("java.io.tmpdir") + ": " + Reasons.of(e) + "; make room there",
                     e);
         }
     }

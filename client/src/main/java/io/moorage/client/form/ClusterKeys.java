@@ -3,6 +3,7 @@ package io.moorage.client.form;
 import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.DataKey;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentForm;
@@ -58,7 +59,7 @@ public final class ClusterKeys {
             }
             return parse(Files.readAllLines(file), name);
         } catch (IOException e) {
-            throw new IllegalArgumentException(name + " cannot be read: " + e.getMessage(), e);
+            throw new IllegalArgumentException(name + " cannot be read: " + Reasons.of(e), e);
         }
     }
 

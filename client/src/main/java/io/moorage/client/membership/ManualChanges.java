@@ -44,7 +44,7 @@ public final class ManualChanges {
                                 + " start the nodes of its members "
                                 + found.map(each -> each.replicas().keySet().toString())
                                         .orElse("[]")
-                                + "; if a majority is lost permanently, see `recover`"));
+                                + "; if a majority is lost permanently, see `moorage recover`"));
         this.leaderId = group.leaderId().orElseThrow();
     }
 

@@ -254,7 +254,8 @@ public final class FormRewrite {
                     throw new MoorageException(
                             ErrorCode.ERROR_CODE_CORRUPT,
                             "an extent of volume '" + volume.name()
-                                    + "' differs from its checksum and is left as it is; run moorage fsck");
+                                    + "' differs from its checksum and is left as it is; run `moorage fsck "
+                                    + volume.name() + "`");
                 }
                 moved.setForm(copy.getForm())
                         .setTo(ExtentCalls.id(copy).toBuilder()

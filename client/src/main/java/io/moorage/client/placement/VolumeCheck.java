@@ -10,6 +10,7 @@ import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Lenders;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
@@ -60,7 +61,7 @@ public record VolumeCheck(
                             .lost()
                             .forEach(place -> coldFaults.add(ColdAudit.describeLoss(place)));
                 } catch (IOException e) {
-                    coldFaults.add("its cold store cannot be checked: " + e.getMessage());
+                    coldFaults.add("its cold store cannot be checked: " + Reasons.of(e));
                 }
             }
         }

@@ -3,6 +3,7 @@ package io.moorage.client.rpc;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.protobuf.ProtoUtils;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ErrorDetail;
 import java.net.ConnectException;
@@ -60,17 +61,18 @@ public final class CallFailure extends RuntimeException {
 
     private static String message(Status status, Throwable thrown) {
         if (status.getDescription() == null) {
-            return String.valueOf(thrown.getMessage());
+            return Reasons.of(thrown);
         }
         if (status.getCause() == null) {
-            return status.getDescription();
+            return Reasons.withoutClasses(status.getDescription());
         }
         // gRPC says "io exception", with a dump of Netty's pipeline in the next line.
         Throwable cause = status.getCause();
         while (cause.getCause() != null) {
             cause = cause.getCause();
         }
-        return status.getDescription().lines().findFirst().orElse("") + ": " + cause.getMessage();
+        return Reasons.withoutClasses(
+                        status.getDescription().lines().findFirst().orElse("")) + ": " + Reasons.of(cause);
     }
 
     /** Whether another node, or the same node later, may succeed. */

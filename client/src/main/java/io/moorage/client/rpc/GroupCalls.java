@@ -151,7 +151,7 @@ public final class GroupCalls implements AutoCloseable {
             boolean isUnknown = failure.getCode() == ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN;
             throw new MoorageException(
                     failure.getCode(),
-                    failure.getMessage(),
+                    StoreMessages.reword(failure.getMessage()),
                     failure.getCurrentVersion(),
                     isUnknown,
                     Duration.ZERO,
@@ -432,7 +432,7 @@ public final class GroupCalls implements AutoCloseable {
     static MoorageException failure(ErrorDetail detail, boolean uncertain, Throwable cause) {
         return new MoorageException(
                 detail.getCode(),
-                detail.getMessage(),
+                StoreMessages.reword(detail.getMessage()),
                 detail.getHorizon(),
                 uncertain,
                 Duration.ofMillis(detail.getRetryAfterMs()),

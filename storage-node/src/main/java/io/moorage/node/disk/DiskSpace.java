@@ -2,6 +2,7 @@ package io.moorage.node.disk;
 
 import io.moorage.node.config.NodeConfig;
 import io.moorage.node.rpc.CallException;
+import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.v1.ErrorCode;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -133,8 +134,9 @@ public final class DiskSpace {
     private CallException diskFull(long neededBytes) {
         return CallException.refused(
                 ErrorCode.ERROR_CODE_DISK_FULL,
-                "node " + directory.identity().name() + " has " + free.get() + " bytes free, and needs " + neededBytes
-                        + " (storage.reserve-bytes is " + reserveBytes()
+                "node " + directory.identity().name() + " has " + ByteSize.format(free.get()) + " free, and needs "
+                        + ByteSize.format(neededBytes)
+                        + " (storage.reserve-bytes is " + ByteSize.format(reserveBytes())
                         + "): delete data, add storage nodes, or give the node a larger disk");
     }
 }

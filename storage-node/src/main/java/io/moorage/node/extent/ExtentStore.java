@@ -1,6 +1,7 @@
 package io.moorage.node.extent;
 
 import io.moorage.node.kv.RocksResources;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -376,7 +377,8 @@ public final class ExtentStore implements AutoCloseable {
         if (failure.compareAndSet(null, e)) {
             LOG.error("writing to {} failed; refusing writes until the node is restarted", directory, e);
         }
-        return new ExtentException(ExtentException.Reason.FAILED, "cannot write extents to " + directory + ": " + e, e);
+        return new ExtentException(
+                ExtentException.Reason.FAILED, "cannot write extents to " + directory + ": " + Reasons.of(e), e);
     }
 
     void checkWritable() throws ExtentException {
@@ -384,7 +386,7 @@ public final class ExtentStore implements AutoCloseable {
         if (cause != null) {
             throw new ExtentException(
                     ExtentException.Reason.FAILED,
-                    "cannot write extents to " + directory + " after an earlier failure (" + cause
+                    "cannot write extents to " + directory + " after an earlier failure (" + Reasons.of(cause)
                             + "); check the disk, then restart the node",
                     cause);
         }

@@ -10,6 +10,7 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.StoreView;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaKeys;
@@ -395,7 +396,7 @@ public final class Replica {
     /** Why the replica failed, or why extents cannot be written; empty if all is well. */
     public String failure() {
         return !lifecycle.hasFailed() && extents != null && extents.failure().isPresent()
-                ? "extents cannot be written: " + extents.failure().get()
+                ? "extents cannot be written: " + Reasons.of(extents.failure().get())
                 : lifecycle.failure();
     }
 

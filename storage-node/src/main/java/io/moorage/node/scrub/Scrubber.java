@@ -9,6 +9,7 @@ import io.moorage.protocol.v1.ScrubInfo;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.Optional;
@@ -70,8 +71,9 @@ public final class Scrubber implements AutoCloseable {
         if (dueMs <= 0 || dueMs > now + MAX_CLOCK_SKEW.toMillis()) {
             throw CallException.refused(
                     ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
-                    "due_ms " + dueMs + " is not a time up to now; the clock of this node is at " + now
-                            + ": synchronize the clocks");
+                    "due_ms is " + Instant.ofEpochMilli(dueMs)
+                            + ", which is not a time up to now; the clock of this node is at "
+                            + Instant.ofEpochMilli(now) + ": synchronize the clocks");
         }
         if (progress == null || dueMs > progress.dueMs()) {
             progress = progress != null && progress.isRunning()

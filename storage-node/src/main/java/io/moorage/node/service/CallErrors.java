@@ -6,6 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.moorage.node.extent.ExtentException;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ErrorDetail;
 import java.util.concurrent.CompletionException;
@@ -66,7 +67,7 @@ final class CallErrors {
         LOG.error("a call failed with an unexpected exception", thrown);
         return ErrorDetail.newBuilder()
                 .setCode(ErrorCode.ERROR_CODE_INTERNAL)
-                .setMessage(String.valueOf(thrown))
+                .setMessage(Reasons.of(thrown) + "; the log of the storage node has the details")
                 .build();
     }
 

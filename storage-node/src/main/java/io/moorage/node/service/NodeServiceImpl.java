@@ -10,6 +10,7 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.node.scrub.Scrubber;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CreateGroupRequest;
 import io.moorage.protocol.v1.CreateGroupResponse;
@@ -127,7 +128,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
             return ReplicaInfo.newBuilder()
                     .setGroupId(GroupId.bytes(group))
                     .setState(ReplicaState.REPLICA_STATE_FAILED)
-                    .setReason("its status is not available: " + e.getMessage())
+                    .setReason("its status is not available: " + Reasons.of(e))
                     .build();
         }
     }

@@ -127,10 +127,10 @@ public final class FormatUpgrade {
         if (isTooEarly && groups.division(group).getInfo().isLeader()) {
             String obstacle = supported < GroupStore.NEWEST_FORMAT
                     ? "storage.max-format of its leader is " + supported
-                    : obstacles.getOrDefault(group, "its members have not all said yet which version they run");
-            throw CallException.refused(
-                    ErrorCode.ERROR_CODE_UNAVAILABLE,
-                    "the group is being upgraded: " + obstacle + "; try again when all run this one");
+                            + "; remove that setting from all storage nodes"
+                    : obstacles.getOrDefault(group, "its members have not all said yet which version they run")
+                            + "; try again when all run this one";
+            throw CallException.refused(ErrorCode.ERROR_CODE_UNAVAILABLE, "the group is being upgraded: " + obstacle);
         }
     }
 }

@@ -4,6 +4,7 @@ import io.moorage.node.raft.log.LogRewrite;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.CommandBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -167,7 +168,7 @@ final class GroupStateMachine extends BaseStateMachine {
                 proposed.applied(outcome.results());
             }
         } catch (RuntimeException | IOException e) {
-            replica.halt("log entry " + entry.getIndex() + " cannot be applied: " + e, e);
+            replica.halt("log entry " + entry.getIndex() + " cannot be applied: " + Reasons.of(e), e);
             if (isClosing()) {
                 return skipped(entry.getIndex());
             }
@@ -254,7 +255,7 @@ final class GroupStateMachine extends BaseStateMachine {
         try {
             replica.flush();
         } catch (IOException | RuntimeException e) {
-            replica.fail("the state cannot be flushed: " + e, e);
+            replica.fail("the state cannot be flushed: " + Reasons.of(e), e);
             // After any other exception the updater would try again without end, and never stop:
             // docs/upstream/ratis-updater-loops-on-state-machine-errors.md
             throw new IOException("the state cannot be flushed: " + e.getMessage(), e);
@@ -279,7 +280,7 @@ final class GroupStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyLogFailed(Throwable cause, RaftProtos.LogEntryProto failedEntry) {
-        replica.fail("the log cannot be written: " + cause, cause);
+        replica.fail("the log cannot be written: " + Reasons.of(cause), cause);
     }
 
     @Override

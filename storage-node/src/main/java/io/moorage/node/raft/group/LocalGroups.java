@@ -10,6 +10,7 @@ import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CurrentTermResponse;
 import io.moorage.protocol.v1.ErrorCode;
@@ -86,7 +87,7 @@ public final class LocalGroups implements AutoCloseable {
     SnapshotFlusher newSnapshotFlusher(Replica replica) {
         return new SnapshotFlusher(
                 replica::tryFlush,
-                e -> replica.fail("the state cannot be flushed: " + e, e),
+                e -> replica.fail("the state cannot be flushed: " + Reasons.of(e), e),
                 config.raft(),
                 resources.syncer(),
                 () -> requestSnapshot(replica.group()));

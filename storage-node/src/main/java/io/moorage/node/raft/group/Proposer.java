@@ -5,6 +5,8 @@ import io.moorage.node.encryption.LogCipher;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.raft.ratis.RatisSettings;
 import io.moorage.node.rpc.CallException;
+import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.ErrorCode;
@@ -150,7 +152,9 @@ public final class Proposer {
         synchronized (this) {
             if (queuedBytes + bytes > limits.maxQueuedBytes() && !queue.isEmpty()) {
                 return CompletableFuture.failedFuture(CallException.slowDown(
-                        "group " + group.getUuid() + " already has " + queuedBytes + " bytes of commands queued", 100));
+                        "group " + group.getUuid() + " already has " + ByteSize.format(queuedBytes)
+                                + " of commands queued",
+                        100));
             }
             queue.add(proposal);
             queuedBytes += bytes;
@@ -308,14 +312,15 @@ public final class Proposer {
             return;
         }
         Throwable cause = failure != null ? failure : answer.getException();
+        String why = cause == null ? "its result is not known here" : Reasons.of(cause);
         if (!notApplied) {
             batch.fail(CallException.uncertain(
-                    ErrorCode.ERROR_CODE_UNAVAILABLE, "the command may or may not be committed: " + cause, cause));
+                    ErrorCode.ERROR_CODE_UNAVAILABLE, "the command may or may not be committed: " + why, cause));
         } else if (cause instanceof ResourceUnavailableException) {
             batch.fail(CallException.slowDown("the log of group " + group.getUuid() + " has a full queue", 200));
         } else {
             batch.fail(CallException.refused(
-                    ErrorCode.ERROR_CODE_UNAVAILABLE, "the log did not accept the command: " + cause));
+                    ErrorCode.ERROR_CODE_UNAVAILABLE, "the log did not accept the command: " + why));
         }
     }
 }

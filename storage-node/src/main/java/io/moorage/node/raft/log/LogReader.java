@@ -5,6 +5,7 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.ErrorCode;
@@ -95,7 +96,7 @@ public final class LogReader {
             return entry;
         } catch (RaftLogIOException e) {
             throw CallException.uncertain(
-                    ErrorCode.ERROR_CODE_UNAVAILABLE, "cannot read log entry " + index + ": " + e.getMessage(), e);
+                    ErrorCode.ERROR_CODE_UNAVAILABLE, "cannot read log entry " + index + ": " + Reasons.of(e), e);
         }
     }
 

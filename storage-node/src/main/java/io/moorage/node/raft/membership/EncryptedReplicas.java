@@ -16,6 +16,7 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.GetKeysRequest;
@@ -279,7 +280,7 @@ public final class EncryptedReplicas {
                 state.purge(purgeIndex, keys.active(group), reserveBytes);
             }
         } catch (IOException | RuntimeException e) {
-            failedRewrites.put(group, e.toString());
+            failedRewrites.put(group, Reasons.of(e));
             throw e;
         } finally {
             synchronized (membership) {

@@ -12,6 +12,7 @@ import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.replica.StateDirectory;
 import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.FollowerProgress;
 import io.moorage.protocol.v1.Member;
@@ -112,7 +113,8 @@ public final class GroupMembership {
         if (!reply.isSuccess()) {
             groups.remove(group);
             throw CallException.refused(
-                    ErrorCode.ERROR_CODE_INTERNAL, "cannot create group " + group + ": " + reply.getException());
+                    ErrorCode.ERROR_CODE_INTERNAL,
+                    "cannot create group " + group + ": " + Reasons.of(reply.getException()));
         }
         stopped.replaced(group);
         LOG.info("group {}: created a replica; the group has {} members", group, members.size());
@@ -149,7 +151,8 @@ public final class GroupMembership {
         RaftClientReply reply = client.removeGroup(group, true);
         if (!reply.isSuccess()) {
             throw CallException.refused(
-                    ErrorCode.ERROR_CODE_INTERNAL, "cannot remove group " + group + ": " + reply.getException());
+                    ErrorCode.ERROR_CODE_INTERNAL,
+                    "cannot remove group " + group + ": " + Reasons.of(reply.getException()));
         }
         groups.remove(group);
         DurableFiles.deleteTree(directory.group(group));
@@ -257,7 +260,7 @@ public final class GroupMembership {
                     RewriteReplicaRequest.newBuilder().setGroupId(id).build());
         } catch (StatusRuntimeException e) {
             throw unsafe("group " + group + " is encrypted, and " + member.getNodeId() + " does not take its keys: "
-                    + e.getMessage());
+                    + Reasons.of(e));
         }
     }
 

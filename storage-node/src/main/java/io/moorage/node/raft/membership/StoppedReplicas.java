@@ -6,6 +6,7 @@ import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.log.LogInspection;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.rpc.CallException;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaState;
 import java.io.IOException;
@@ -145,7 +146,9 @@ public final class StoppedReplicas {
                     groups.stop(group);
                 }
             } catch (IOException | RuntimeException e) {
-                stopped.put(group, Stopped.now(Cause.FAILED, "it did not stop cleanly; restart the node: " + e));
+                stopped.put(
+                        group,
+                        Stopped.now(Cause.FAILED, "it did not stop cleanly; restart the node: " + Reasons.of(e)));
                 throw e;
             }
         }
@@ -170,7 +173,7 @@ public final class StoppedReplicas {
                     group,
                     Stopped.now(
                             Disk.isFull(e) ? Cause.OUT_OF_SPACE : Cause.FAILED,
-                            "it could not be opened: " + e.getMessage()));
+                            "it could not be opened: " + Reasons.of(e)));
         }
     }
 
@@ -195,7 +198,7 @@ public final class StoppedReplicas {
             } catch (IOException | RuntimeException e) {
                 LOG.warn("group {}: cannot open the stopped replica yet: {}", group, e.toString());
                 groups.discard(group);
-                stopped.put(group, replica.afterFailedAttempt("it could not be opened again: " + e.getMessage()));
+                stopped.put(group, replica.afterFailedAttempt("it could not be opened again: " + Reasons.of(e)));
             }
         });
     }

@@ -1,6 +1,7 @@
 package io.moorage.node.raft.ratis;
 
 import io.moorage.node.rpc.CallException;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
@@ -220,7 +221,7 @@ public final class RatisClient {
     public static CallException unavailable(UUID group, Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return CallException.uncertain(
-                ErrorCode.ERROR_CODE_UNAVAILABLE, "group " + group + ": " + cause.getMessage(), cause);
+                ErrorCode.ERROR_CODE_UNAVAILABLE, "group " + group + ": " + Reasons.of(cause), cause);
     }
 
     /** A member as Ratis knows it: the peer's client address holds the address of the node's gRPC services. */

@@ -8,7 +8,7 @@ import io.moorage.protocol.v1.Failure;
  *
  * <p>The failures of commands are kept for retries and so are part of the replicated state: replicas whose builds word a message
  * differently diverge. The messages of refusals thrown by {@link io.moorage.node.store.GroupStore#apply} therefore belong to the
- * store format.
+ * store format. {@code StoreMessages} of the client library rewords them for users.
  */
 public final class Refusal extends RuntimeException {
     private static final long serialVersionUID = 1L;
