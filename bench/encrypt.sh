@@ -36,7 +36,7 @@ done &
 pids+=($!)
 
 began=$SECONDS killed=$SECONDS last=""
-moorage volume encrypt payroll
+moorage volume encrypt payroll --no-wait
 until state=$(call "$url" | jq --raw-output '.encryption | "\(.ready) \(.message)"') && [ "${state%% *}" = true ]; do
   [ "${state//[0-9]/}" = "$last" ] || echo "$((SECONDS - began)) s: ${state#* }"
   last=${state//[0-9]/}

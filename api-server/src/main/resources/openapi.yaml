@@ -584,6 +584,8 @@ components:
       properties:
         name: {type: string}
         replicas: {type: integer, description: Odd; the default is that of the cluster's groups or of the cloned volume}
+        historyWindowSeconds: {type: integer, minimum: 0, maximum: 31536000, description: How long every earlier state stays readable}
+        changes: {$ref: '#/components/schemas/ChangeRetention'}
         encryption: {$ref: '#/components/schemas/KeyChoice'}
         cloneFrom:
           type: object
@@ -678,7 +680,7 @@ components:
         createdAt: {type: string, format: date-time}
         version: {type: string}
         historyWindowSeconds: {type: integer}
-        encryption: {type: object, description: Absent if the volume is not encrypted, properties: {keySecret: {type: [string, 'null']}, keyGeneration: {type: integer}, ready: {type: boolean}, message: {type: string}}}
+        encryption: {type: object, description: Absent if the volume is not encrypted, properties: {keySecret: {type: [string, 'null']}, keyGeneration: {type: integer}, ready: {type: boolean}, reason: {type: string}, message: {type: string}}}
         historySince: {type: [string, 'null'], format: date-time, description: The oldest moment that can be read}
         usage: {type: object}
         status: {type: object, properties: {phase: {enum: [Ready, Degraded, Unavailable, Pending, Deleting, Deleted]}, reason: {type: string}, replicas: {type: array, items: {type: object}}}}

@@ -1,5 +1,6 @@
 package io.moorage.cli;
 
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -16,6 +17,11 @@ public abstract class CliCommand implements Callable<Integer> {
     @Override
     public final Integer call() throws Exception {
         return run().number();
+    }
+
+    /** The value of --timeout, which every command inherits. */
+    protected final Duration timeout() {
+        return spec.findOption("--timeout").getValue();
     }
 
     /** @throws Failure that tells the user what went wrong, and what to do */

@@ -187,7 +187,7 @@ class AccessTest {
     @Test
     void auditLogOmitsTheKeysOfEncryptedVolumes() throws Exception {
         S3Fixture.volume("concealed");
-        HttpRequest.Builder encrypt = S3Fixture.apiRequest("/storage/volumes/concealed")
+        HttpRequest.Builder encrypt = S3Fixture.apiRequest("/storage/volumes/concealed?wait=1s")
                 .header("Content-Type", "application/json")
                 .method("PATCH", HttpRequest.BodyPublishers.ofString("{\"encryption\":{\"keySecret\":\"k\"}}"));
         assertThat(send(encrypt).body()).contains("keyGeneration");

@@ -125,6 +125,24 @@ class KubernetesRestTest {
     }
 
     @Test
+    void newVolumeTakesEverySettingThatCanBeChanged() throws Exception {
+        String body = "{\"name\":\"windowed\",\"historyWindowSeconds\":5400,\"changes\":{\"maxCount\":7},"
+                + "\"compression\":\"lz4\"}";
+        assertStatus(rest.send("POST", "/storage/volumes", body), 201);
+        Volume created = resource("windowed");
+        assertThat(created.getSpec().historyWindow()).isEqualTo("1h30m");
+        assertThat(created.getSpec().changes().maxCount()).isEqualTo(7);
+        assertThat(created.getMetadata().getAnnotations()).containsEntry("moorage.io/chosen-settings", "compression");
+        assertStatus(rest.send("POST", "/storage/volumes", body), 200);
+        assertProblem(rest.send("POST", "/storage/volumes", body.replace("5400", "60")), 409, "already-exists");
+        // This operator applies the settings, but encrypts nothing.
+        assertStatus(
+                rest.send("PATCH", "/storage/volumes/windowed?wait=300ms", "{\"encryption\":{\"keySecret\":\"k\"}}"),
+                202);
+        assertStatus(rest.send("DELETE", "/storage/volumes/windowed", null), 204);
+    }
+
+    @Test
     void deletedNameIsFreeAtOnceAlsoWithoutAnOperator() throws Exception {
         for (int i = 0; i < 3; i++) {
             assertStatus(rest.send("POST", "/storage/volumes", "{\"name\":\"again\"}"), 201);

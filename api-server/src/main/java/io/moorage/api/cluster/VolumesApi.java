@@ -57,9 +57,16 @@ public final class VolumesApi {
             String consistency,
             Map<String, String> labels,
             CloneBody cloneFrom,
+            ChangesBody changes,
+            Long historyWindowSeconds,
             String compression,
             Boolean deduplication,
-            ControlPlane.KeyChoice encryption) {}
+            ControlPlane.KeyChoice encryption) {
+        UpdateBody settings() {
+            return new UpdateBody(
+                    quota, consistency, labels, changes, historyWindowSeconds, compression, deduplication, encryption);
+        }
+    }
 
     record CloneBody(String volume, String snapshot, String at) {}
 
@@ -115,6 +122,10 @@ public final class VolumesApi {
             throw Problem.invalid("field 'name' is missing");
         }
         String owner = exchange.authorizer().checkCreates(body.name());
+        if (body.historyWindowSeconds() != null) {
+            // The volume may adopt the data of a deleted one, and a shorter window discards history.
+            exchange.authorizer().check(Permission.MANAGE, Scope.below(body.name(), ""));
+        }
         int replicas = body.replicas() == null ? 0 : body.replicas();
         if (replicas < 0 || replicas > 0 && replicas % 2 == 0) {
             throw Problem.invalid("replicas is " + replicas + "; it must be odd: 1, 3, 5");
@@ -123,14 +134,9 @@ public final class VolumesApi {
                 new VolumeRequest(
                         body.name(),
                         replicas,
-                        quota(body.quota(), true).orElse(0L),
-                        quota(body.quota(), false).orElse(0L),
-                        consistency(body.consistency()).orElse(Consistency.CONSISTENCY_UNSPECIFIED),
-                        body.labels() == null ? Map.of() : body.labels(),
                         owner,
                         Optional.ofNullable(body.cloneFrom()).map(from -> cloneOrigin(exchange, from)),
-                        reduction(body.compression(), body.deduplication()),
-                        keyChoice(exchange, body.encryption())),
+                        settings(exchange, body.settings())),
                 waitTime(exchange));
         exchange.context().header("Location", "/storage/volumes/" + body.name());
         if (change.complete()) {
@@ -182,23 +188,24 @@ public final class VolumesApi {
             // The cluster role Operator is not enough, because these can discard data.
             exchange.authorizer().check(Permission.MANAGE, Scope.below(name, ""));
         }
-        VolumeChange change = plane.updateVolume(
-                name,
-                new VolumeUpdate(
-                        quota(body.quota(), true),
-                        quota(body.quota(), false),
-                        consistency(body.consistency()),
-                        Optional.ofNullable(body.labels()),
-                        Optional.ofNullable(body.changes()).map(VolumesApi::retention),
-                        Optional.ofNullable(body.historyWindowSeconds()).map(VolumesApi::historyWindow),
-                        reduction(body.compression(), body.deduplication()),
-                        keyChoice(exchange, body.encryption())),
-                waitTime(exchange));
+        VolumeChange change = plane.updateVolume(name, settings(exchange, body), waitTime(exchange));
         if (change.complete()) {
             exchange.json(200, json(change.volume()));
         } else {
             accepted(exchange, name, change.volume());
         }
+    }
+
+    private static VolumeUpdate settings(HttpExchange exchange, UpdateBody body) {
+        return new VolumeUpdate(
+                quota(body.quota(), true),
+                quota(body.quota(), false),
+                consistency(body.consistency()),
+                Optional.ofNullable(body.labels()),
+                Optional.ofNullable(body.changes()).map(VolumesApi::retention),
+                Optional.ofNullable(body.historyWindowSeconds()).map(VolumesApi::historyWindow),
+                reduction(body.compression(), body.deduplication()),
+                keyChoice(exchange, body.encryption()));
     }
 
     public void delete(HttpExchange exchange) throws IOException {

@@ -18,6 +18,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec;
+import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
@@ -79,7 +80,9 @@ final class KubernetesVolumes implements VolumeSettings {
                 () -> {
                     Optional<Volume> volume = watch.volume(name);
                     return volume.isEmpty()
-                            || VolumeResources.isUsable(volume.get()) && !VolumeResources.isBeingDeleted(volume.get());
+                            || VolumeResources.isUsable(volume.get())
+                                    && VolumeProgress.pending(volume.get()).isEmpty()
+                                    && !VolumeResources.isBeingDeleted(volume.get());
                 },
                 wait);
         return get(name);
@@ -137,13 +140,18 @@ final class KubernetesVolumes implements VolumeSettings {
     VolumeChange create(VolumeRequest request, Duration wait) {
         Creation creation = create(request, UnaryOperator.identity(), wait);
         live.invalidate();
-        return new VolumeChange(show(creation.volume), creation.existed, VolumeResources.isUsable(creation.volume));
+        return new VolumeChange(
+                show(creation.volume),
+                creation.existed,
+                VolumeResources.isUsable(creation.volume)
+                        && VolumeProgress.isInEffect(creation.volume, request.settings()));
     }
 
     @Override
     public boolean create(VolumeRequest request, UnaryOperator<VolumeSpec> settings) {
         Creation creation = create(request, settings, ControlPlane.DEFAULT_WAIT);
-        if (!VolumeResources.isUsable(creation.volume)) {
+        if (!VolumeResources.isUsable(creation.volume)
+                || !creation.existed && !VolumeProgress.isInEffect(creation.volume, request.settings())) {
             throw notInEffect("volume '" + request.name() + "' is still being created", creation.volume);
         }
         return !creation.existed;
@@ -166,13 +174,22 @@ final class KubernetesVolumes implements VolumeSettings {
     private record Creation(Volume volume, boolean existed) {}
 
     private Creation create(VolumeRequest request, UnaryOperator<VolumeSpec> settings, Duration wait) {
+        Optional<io.moorage.protocol.v1.VolumeSpec> former = live.storedSpec(request.name());
         int replicas = request.cloneFrom()
                 .flatMap(origin -> find(origin.volume()))
                 .map(source -> source.spec().replicas())
+                .or(() -> former.map(stored -> stored.getReplicas()).filter(count -> count > 0))
                 .orElseGet(this::defaultReplicas);
         Volume desired = VolumeResources.of(request, kubernetes.namespace(), kubernetes.cluster(), replicas);
         if (request.cloneFrom().isPresent()) {
             checkAdoptsNothing(request.name());
+        } else if (former.filter(
+                        stored -> stored.getDedicated() && stored.getForm().getKeyGeneration() == 0)
+                .isPresent()) {
+            // The operator adds the other settings of a deleted volume, but this one cannot change later.
+            desired.setSpec(VolumeSpecBuilder.builder(desired.getSpec())
+                    .isolation(VolumeSpec.Isolation.DEDICATED)
+                    .build());
         }
         desired.setSpec(settings.apply(desired.getSpec()));
         Optional<MoorageException> refusal = refusalOfSize(desired, request.quotaBytes());
@@ -195,7 +212,13 @@ final class KubernetesVolumes implements VolumeSettings {
             existed = true;
         }
         watch.forgetQuery(request.name());
-        return new Creation(await(there, VolumeResources::isUsable, end), existed);
+        return new Creation(
+                await(
+                        there,
+                        volume -> VolumeResources.isUsable(volume)
+                                && VolumeProgress.isSettled(volume, request.settings()),
+                        end),
+                existed);
     }
 
     /** Checks spec.storage.overcommitPercent as the operator will, so that the caller gets an error instead of a Volume that waits. */
@@ -226,7 +249,8 @@ final class KubernetesVolumes implements VolumeSettings {
         if (!live.stored(name).isEmpty() && read(name) == null) {
             throw VolumeResources.conflict(
                     name,
-                    "was deleted, but its data is still stored; choose another name for the clone, or delete that data with force");
+                    "was deleted, but its data is still stored; choose another name for the clone, or delete that data with `moorage volume rm "
+                            + name + " --force`");
         }
     }
 
@@ -246,7 +270,9 @@ final class KubernetesVolumes implements VolumeSettings {
                     request.name(), "exists already, and is no clone of that state; choose another name");
         }
         if (!VolumeResources.matches(volume, request)) {
-            throw VolumeResources.conflict(request.name(), "exists already, with other settings; change it with PATCH");
+            throw VolumeResources.conflict(
+                    request.name(),
+                    "exists already, with other settings; change them with `moorage volume set` or PATCH, and the number of replicas in its spec.replicas");
         }
         return volume;
     }
@@ -275,11 +301,9 @@ final class KubernetesVolumes implements VolumeSettings {
                     return VolumeResources.patch(volume, update);
                 },
                 () -> VolumeResources.notFound(name));
-        long generation = generation(patched);
-        Volume after =
-                await(patched, volume -> generation(volume) >= generation && VolumeResources.isObserved(volume), end);
+        Volume after = await(patched, volume -> VolumeProgress.isSettled(volume, update), end);
         live.invalidate();
-        return new VolumeChange(show(after), true, VolumeResources.isObserved(after));
+        return new VolumeChange(show(after), true, VolumeProgress.isInEffect(after, update));
     }
 
     @Override
@@ -293,7 +317,9 @@ final class KubernetesVolumes implements VolumeSettings {
                     return new JsonPatch(volume).change("/spec", before, change.apply(before));
                 },
                 () -> VolumeResources.notFound(name));
-        Predicate<Volume> inEffect = effect == Effect.ON_API_SERVERS ? volume -> true : VolumeResources::isObserved;
+        Predicate<Volume> inEffect = effect == Effect.ON_API_SERVERS
+                ? volume -> true
+                : volume -> VolumeProgress.pending(volume).isEmpty();
         watch.await(() -> current(name, patched).filter(inEffect).isPresent(), ClusterWatch.timeLeft(end));
         Volume after = current(name, patched).orElse(patched);
         if (current(name, patched).filter(inEffect).isEmpty()) {
@@ -305,7 +331,7 @@ final class KubernetesVolumes implements VolumeSettings {
     private static MoorageException notInEffect(String what, Volume volume) {
         return new MoorageException(
                 ErrorCode.ERROR_CODE_UNAVAILABLE,
-                what + ": " + VolumeResources.progress(volume).orElse("the operator has not reported it"),
+                what + ": " + VolumeProgress.pending(volume).orElse("the operator has not reported it"),
                 0,
                 true,
                 Duration.ofSeconds(1),
@@ -373,6 +399,7 @@ final class KubernetesVolumes implements VolumeSettings {
                         storedEncryption(shown).orElse(state).keySecret(),
                         state.keyGeneration(),
                         state.ready(),
+                        state.reason(),
                         state.message())));
     }
 

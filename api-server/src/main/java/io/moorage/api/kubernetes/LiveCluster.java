@@ -19,6 +19,7 @@ import io.moorage.protocol.v1.KeyNotes;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NotedVolume;
 import io.moorage.protocol.v1.Volume;
+import io.moorage.protocol.v1.VolumeSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -158,6 +159,18 @@ final class LiveCluster {
                         .filter(volume -> volume.getSpec().getName().equals(name))
                         .map(volume -> ref(group, volume)))
                 .toList();
+    }
+
+    /** The settings that the storage nodes had for a volume of this name, at most {@link #MAX_AGE} ago. */
+    Optional<VolumeSpec> storedSpec(String name) {
+        return snapshot().ledGroups().stream()
+                .flatMap(group -> volumes(group.id()).values().stream())
+                .filter(volume ->
+                        !volume.hasTombstone() && volume.getSpec().getName().equals(name))
+                .filter(volume ->
+                        volume.getUsage().getEntries() + volume.getUsage().getKeptVersions() > 0)
+                .map(Volume::getSpec)
+                .findFirst();
     }
 
     /** Whether a group has a volume of this name, or does not answer. */

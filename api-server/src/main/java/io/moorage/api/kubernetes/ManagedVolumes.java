@@ -3,7 +3,6 @@ package io.moorage.api.kubernetes;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.control.ManagedVolume;
-import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageClusterStatus.DeletedVolume;
 import io.moorage.crds.Volume;
 import io.moorage.protocol.GroupId;
@@ -44,16 +43,16 @@ final class ManagedVolumes {
         }
         ManagedVolume status =
                 ManagedVolume.of(merged(resource, home, live), home.get().group(), replicas, live.snapshot());
-        Optional<Condition> refused = VolumeResources.condition(resource, Moorage.DEGRADED)
-                .filter(degraded -> Moorage.OVERCOMMITTED.equals(degraded.getReason()));
-        if (status.phase() == ManagedVolume.Phase.READY && refused.isPresent()) {
-            // It works, but lacks the requested size. The other reasons of Degraded repeat what the nodes report.
+        Optional<String> refused = VolumeProgress.refusal(resource).map(Condition::getMessage);
+        Optional<String> unapplied = VolumeProgress.pending(resource).or(() -> refused);
+        if (status.phase() == ManagedVolume.Phase.READY && unapplied.isPresent()) {
+            // It works, but not with all settings of its spec.
             return new ManagedVolume(
                     status.volume(),
                     status.group(),
                     replicas,
-                    ManagedVolume.Phase.DEGRADED,
-                    refused.get().getMessage(),
+                    refused.isPresent() ? ManagedVolume.Phase.DEGRADED : ManagedVolume.Phase.READY,
+                    unapplied.get(),
                     status.members());
         }
         return status;

@@ -17,6 +17,7 @@ import io.moorage.crds.Moorage;
 import io.moorage.crds.S3SettingsBuilder;
 import io.moorage.crds.ValidationRules;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeMarks;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpec.ChangeFeed;
 import io.moorage.crds.VolumeSpec.CloneSource;
@@ -29,6 +30,7 @@ import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import java.math.BigDecimal;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Locale;
@@ -37,6 +39,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Turns requests of the REST API into Volume resources and patches, and reads the fields of these resources. */
 final class VolumeResources {
@@ -54,6 +58,7 @@ final class VolumeResources {
                 .withName(request.name())
                 .withNamespace(namespace)
                 .withLabels(request.labels().isEmpty() ? null : request.labels())
+                .withAnnotations(chosenSettings(request))
                 .build());
         volume.setSpec(VolumeSpecBuilder.builder()
                 .clusterRef(new Reference(cluster))
@@ -69,6 +74,11 @@ final class VolumeResources {
                         .map(VolumeResources::compression)
                         .orElse(null))
                 .deduplication(request.reduction().deduplication().orElse(null))
+                .changes(request.settings().changes().map(VolumeResources::feed).orElse(null))
+                .historyWindow(request.settings()
+                        .historyWindow()
+                        .map(VolumeResources::window)
+                        .orElse(null))
                 .cloneFrom(request.cloneFrom().map(VolumeResources::cloneSource).orElse(null))
                 .s3(
                         request.owner().isEmpty()
@@ -78,6 +88,26 @@ final class VolumeResources {
                                         .build())
                 .build());
         return volume;
+    }
+
+    /** Names the fields whose value a volume must not inherit from a deleted one, even if it is the default. */
+    private static Map<String, String> chosenSettings(VolumeRequest request) {
+        VolumeUpdate settings = request.settings();
+        String fields = Stream.of(
+                        Optional.of("replicas").filter(field -> request.replicas() != 0),
+                        settings.quotaBytes().map(given -> "size"),
+                        settings.quotaEntries().map(given -> "maxEntries"),
+                        settings.consistency().map(given -> "consistency"),
+                        settings.reduction().compression().map(given -> "compression"),
+                        settings.reduction().deduplication().map(given -> "deduplication"))
+                .flatMap(Optional::stream)
+                .collect(Collectors.joining(","));
+        return fields.isEmpty() ? null : Map.of(VolumeMarks.CHOSEN_SETTINGS, fields);
+    }
+
+    /** PT1H30M of ISO 8601 is 1h30m in a resource. */
+    private static String window(Duration window) {
+        return window.toString().substring("PT".length()).toLowerCase(Locale.ROOT);
     }
 
     private static CloneSource cloneSource(CloneOrigin origin) {
@@ -114,22 +144,17 @@ final class VolumeResources {
     /** Whether the resource equals what the request asks for. */
     static boolean matches(Volume volume, VolumeRequest request) {
         VolumeSpec spec = volume.getSpec();
-        return quotaBytes(spec) == request.quotaBytes()
-                && quotaEntries(spec) == request.quotaEntries()
-                && request.encryption()
-                        .map(choice -> encryption(spec.encryption(), choice).equals(spec.encryption()))
-                        .orElse(true)
-                && spec.consistency() == consistency(request.consistency())
-                && request.reduction()
-                        .compression()
-                        .map(codec -> compression(codec) == spec.compression())
-                        .orElse(true)
-                && request.reduction()
-                        .deduplication()
-                        .map(spec.deduplication()::equals)
-                        .orElse(true)
-                && (request.replicas() == 0 || spec.replicas() == request.replicas())
-                && labels(volume).equals(withToolLabels(volume, request.labels()));
+        if (!patch(volume, request.settings()).isEmpty()
+                || request.replicas() != 0 && spec.replicas() != request.replicas()) {
+            return false;
+        }
+        // What the request omits must be the default, unless the volume has inherited settings.
+        Map<String, String> annotations = volume.getMetadata().getAnnotations();
+        return annotations != null && annotations.containsKey(VolumeMarks.INHERITED_SETTINGS)
+                || quotaBytes(spec) == request.quotaBytes()
+                        && quotaEntries(spec) == request.quotaEntries()
+                        && spec.consistency() == consistency(request.consistency())
+                        && labels(volume).equals(withToolLabels(volume, request.labels()));
     }
 
     /** Computes the patch for an update; empty if the resource has the values already. */
@@ -167,8 +192,7 @@ final class VolumeResources {
                 .filter(changes -> !changes.equals(retention(spec.changes())))
                 .ifPresent(changes -> patch.set("/spec/changes", feed(changes)));
         update.historyWindow()
-                // PT1H30M of ISO 8601 is 1h30m in a resource.
-                .map(window -> window.toString().substring("PT".length()).toLowerCase(Locale.ROOT))
+                .map(VolumeResources::window)
                 .filter(window -> !window.equals(spec.historyWindow()))
                 .ifPresent(window -> patch.set("/spec/historyWindow", window));
         update.encryption()
@@ -214,6 +238,7 @@ final class VolumeResources {
                         .orElse(null),
                 Math.max(spec.map(VolumeSpec.Encryption::keyGeneration).orElse(1), active.orElse(1)),
                 ready.filter(condition -> "True".equals(condition.getStatus())).isPresent(),
+                ready.map(Condition::getReason).orElse(""),
                 ready.map(Condition::getMessage).orElse("the operator has not reported yet")));
     }
 
@@ -287,22 +312,6 @@ final class VolumeResources {
                 && ready(volume)
                         .filter(condition -> "True".equals(condition.getStatus()))
                         .isPresent();
-    }
-
-    /** Whether the storage nodes have the settings of the present spec. */
-    static boolean isObserved(Volume volume) {
-        Long generation = volume.getMetadata().getGeneration();
-        return volume.getStatus() != null
-                && volume.getStatus().observedGeneration() != null
-                && (generation == null || volume.getStatus().observedGeneration() >= generation)
-                && progress(volume).isEmpty();
-    }
-
-    /** What the operator is still changing. */
-    static Optional<String> progress(Volume volume) {
-        return condition(volume, Moorage.PROGRESSING)
-                .filter(progressing -> "True".equals(progressing.getStatus()))
-                .map(Condition::getMessage);
     }
 
     static Optional<Condition> ready(Volume volume) {

@@ -1,14 +1,12 @@
 package io.moorage.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.rest.ApiRequest;
-import io.moorage.protocol.DataKey;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -16,7 +14,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -37,14 +37,17 @@ final class KeyCommands {
                 description = "encrypt the volume with the key in this Secret")
         private String secret;
 
-        /** Returns the Secret for a new volume, and creates it if that was asked for; empty if the volume is not to be encrypted. */
-        Optional<String> prepare(Session session, String volume) throws IOException {
-            if (secret == null && encrypt) {
-                createSecret(session, secretOf(volume));
-                return Optional.of(secretOf(volume));
-            }
-            return Optional.ofNullable(secret);
+        /** Returns the Secret for a new volume; empty if the volume is not to be encrypted. */
+        Optional<WrappingKeySecret> secret(Session session, String volume) throws IOException {
+            return secret == null && !encrypt ? Optional.empty() : Optional.of(choose(session, volume, secret));
         }
+    }
+
+    /** @param given value of --key-secret; null for a new key */
+    private static WrappingKeySecret choose(Session session, String volume, String given) throws IOException {
+        return given == null
+                ? WrappingKeySecret.createdIfMissing(session, secretOf(volume))
+                : WrappingKeySecret.existing(session, given);
     }
 
     static String secretOf(String volume) {
@@ -53,24 +56,7 @@ final class KeyCommands {
 
     /** Creates a Secret with a random key, unless it exists. */
     static void createSecret(Session session, String name) throws IOException {
-        LocalClusterClient cluster = local(session, "create a Secret with kubectl, and name it with --key-secret");
-        ObjectNode secret = secret(name);
-        if (cluster.find(secret).isEmpty()) {
-            secret.putObject("data").put("masterKey", DataKey.random().secret().toByteArray());
-            cluster.apply(secret);
-            session.info("the key is in Secret " + name + "; keep a copy elsewhere: without it, the data is lost");
-        }
-    }
-
-    private static ObjectNode secret(String name) {
-        return RestorePlan.resource("Secret", name).put("apiVersion", "v1");
-    }
-
-    private static LocalClusterClient local(Session session, String remedy) throws IOException {
-        if (session.remoteApi().isPresent()) {
-            throw Failure.usage("this command reaches only the Secrets of the local cluster; " + remedy);
-        }
-        return new LocalClusterClient(session.cluster());
+        WrappingKeySecret.createdIfMissing(session, name).create();
     }
 
     private static JsonNode encryptedVolume(Session session, String name) throws IOException {
@@ -81,19 +67,40 @@ final class KeyCommands {
         return volume;
     }
 
-    /** Changes the encryption of a volume, and prints its state. */
-    private static ExitCode change(Session session, String name, Map<String, Object> encryption) throws IOException {
-        JsonNode volume = session.client()
-                .send(ApiRequest.of("PATCH", VolumeCommands.path(name)).json(Map.of("encryption", encryption)));
-        session.printAnswer(
-                volume,
-                "volume " + name + ": " + volume.at("/encryption/message").asText()
-                        + VolumeCommands.checkAgain(session, name));
-        return ExitCode.DONE;
+    private static ApiRequest change(String name, Map<String, Object> encryption) {
+        return ApiRequest.of("PATCH", VolumeCommands.path(name) + "?wait=0s").json(Map.of("encryption", encryption));
     }
 
-    @Command(name = "encrypt", description = "Encrypts an existing volume in the background. It stays in use.")
-    static final class Encrypt extends CliCommand {
+    /** A command that changes the encryption of a volume. */
+    abstract static class KeyChange extends CliCommand {
+        @Mixin
+        private WaitOption wait;
+
+        /**
+         * Waits for the change, and prints the volume's state.
+         *
+         * @param isWanted tells the requested state of the encryption from the one before
+         */
+        final ExitCode finish(JsonNode accepted, Predicate<JsonNode> isWanted) throws IOException {
+            String name = accepted.path("name").asText();
+            if (!wait.isWanted()) {
+                session.printAnswer(
+                        accepted,
+                        "the change of volume " + name + " is recorded" + VolumeCommands.checkAgain(session, name));
+                return ExitCode.DONE;
+            }
+            JsonNode volume = new EncryptionWait(session, name, timeout()).await(accepted, isWanted);
+            session.printAnswer(
+                    volume,
+                    "volume " + name + ": " + volume.at("/encryption/message").asText());
+            return ExitCode.DONE;
+        }
+    }
+
+    @Command(
+            name = "encrypt",
+            description = "Encrypts an existing volume, which stays in use, and waits until all its data is encrypted.")
+    static final class Encrypt extends KeyChange {
         @Parameters(paramLabel = "NAME", description = "name of the volume")
         private String name;
 
@@ -105,22 +112,30 @@ final class KeyCommands {
 
         @Override
         protected ExitCode run() throws IOException {
-            if (session.client().get(VolumeCommands.path(name)).has("encryption")) {
-                throw Failure.of(
-                        ExitCode.CONFLICT,
-                        "volume " + name + " has a key already; `moorage volume rotate-key " + name + "` replaces it");
+            JsonNode volume = session.client().get(VolumeCommands.path(name));
+            if (volume.has("encryption")) {
+                JsonNode present = volume.path("encryption");
+                if (present.path("ready").asBoolean()
+                        || secret != null
+                                && !secret.equals(present.path("keySecret").textValue())) {
+                    throw Failure.of(
+                            ExitCode.CONFLICT,
+                            "volume " + name + " has a key already; `" + session.moorage() + " volume rotate-key "
+                                    + name + (secret == null ? "" : " --key-secret " + secret) + "` replaces it");
+                }
+                // An earlier command has begun the work.
+                return finish(volume, state -> true);
             }
-            if (secret == null) {
-                createSecret(session, secretOf(name));
-            }
-            return change(session, name, Map.of("keySecret", secret == null ? secretOf(name) : secret));
+            WrappingKeySecret key = choose(session, name, secret);
+            return finish(
+                    key.send(change(name, Map.of("keySecret", key.name()))).body(), state -> true);
         }
     }
 
     @Command(
             name = "rotate-key",
-            description = "Replaces the data key of an encrypted volume, and rewrites its data in the background.")
-    static final class Rotate extends CliCommand {
+            description = "Replaces the data key of an encrypted volume, and waits until all its data is rewritten.")
+    static final class Rotate extends KeyChange {
         @Parameters(paramLabel = "NAME", description = "name of the volume")
         private String name;
 
@@ -136,13 +151,17 @@ final class KeyCommands {
             int generation = encryptedVolume(session, name)
                     .at("/encryption/keyGeneration")
                     .asInt();
-            if (secret != null && session.remoteApi().isEmpty()) {
-                createSecret(session, secret);
+            if (secret == null) {
+                return finish(
+                        session.client().send(change(name, Map.of("keyGeneration", generation + 1))),
+                        state -> state.path("keyGeneration").asInt() > generation);
             }
-            return change(
-                    session,
-                    name,
-                    secret == null ? Map.of("keyGeneration", generation + 1) : Map.of("keySecret", secret));
+            WrappingKeySecret key = session.remoteApi().isEmpty()
+                    ? WrappingKeySecret.createdIfMissing(session, secret)
+                    : WrappingKeySecret.existing(session, secret);
+            return finish(
+                    key.send(change(name, Map.of("keySecret", secret))).body(),
+                    state -> secret.equals(state.path("keySecret").textValue()));
         }
     }
 
@@ -159,7 +178,8 @@ final class KeyCommands {
 
         @Override
         protected ExitCode run() throws IOException {
-            LocalClusterClient cluster = local(session, "use `volume rm --force`, and delete the key with kubectl");
+            LocalClusterClient cluster =
+                    WrappingKeySecret.localCluster(session, "use `volume rm --force`, and delete the key with kubectl");
             JsonNode volume = encryptedVolume(session, name);
             String secret = volume.at("/encryption/keySecret").textValue();
             if (secret == null) {
@@ -181,8 +201,8 @@ final class KeyCommands {
             checkIsOnlyUser(volume, secret);
             // The volume first, because Object Lock may forbid its deletion.
             session.client().delete(ApiRequest.of("DELETE", VolumeCommands.path(name) + "?force=true"));
-            if (cluster.find(secret(secret)).isPresent()) {
-                cluster.delete(secret(secret));
+            if (cluster.find(WrappingKeySecret.resource(secret)).isPresent()) {
+                cluster.delete(WrappingKeySecret.resource(secret));
             }
             session.printAnswer(
                     Map.of("name", name, "keySecret", secret),

@@ -12,11 +12,13 @@ import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.PercentCoding;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import picocli.CommandLine.Command;
@@ -55,6 +57,11 @@ public final class VolumeCommands extends CliCommand.Group {
 
     static String checkAgain(Session session, String name) {
         return "; check again with `" + session.moorage() + " volume show " + name + "`";
+    }
+
+    /** The query parameter that makes the API server wait for a change: for --timeout, but at most 30 s. */
+    static String waitParameter(Duration timeout) {
+        return "wait=" + Math.min(timeout.toSeconds(), 30) + "s";
     }
 
     private static String quota(JsonNode quota) {
@@ -97,6 +104,12 @@ public final class VolumeCommands extends CliCommand.Group {
         @Option(names = "--deduplication", negatable = true, description = "store equal pieces of data only once")
         private Boolean deduplication;
 
+        @Option(
+                names = "--history-window",
+                paramLabel = "TIME",
+                description = "how long every earlier state stays readable, such as 24h; 0 discards that history")
+        private Duration historyWindow;
+
         @Option(names = "--label", paramLabel = "NAME=VALUE", description = "label; can be repeated")
         private Map<String, String> labels;
 
@@ -120,6 +133,9 @@ public final class VolumeCommands extends CliCommand.Group {
             }
             if (deduplication != null) {
                 json.put("deduplication", deduplication);
+            }
+            if (historyWindow != null) {
+                json.put("historyWindowSeconds", historyWindow.plusMillis(999).toSeconds());
             }
             if (labels != null) {
                 json.put("labels", labels);
@@ -155,21 +171,34 @@ public final class VolumeCommands extends CliCommand.Group {
                 body.put("replicas", replicas);
             }
             body.putAll(settings.json());
-            keys.prepare(session, name).ifPresent(secret -> body.put("encryption", Map.of("keySecret", secret)));
+            Optional<WrappingKeySecret> key = keys.secret(session, name);
+            key.ifPresent(secret -> body.put("encryption", Map.of("keySecret", secret.name())));
             // An encrypted volume needs a new group.
-            String wait = body.containsKey("encryption") ? "?wait=30s" : "";
-            Answer<JsonNode> answer = session.client()
-                    .exchange(ApiRequest.of("POST", VOLUMES + wait).json(body));
+            ApiRequest request = ApiRequest.of("POST", VOLUMES + (key.isPresent() ? "?wait=30s" : ""))
+                    .json(body);
+            Answer<JsonNode> answer =
+                    key.isPresent() ? key.get().send(request) : session.client().exchange(request);
             JsonNode volume = answer.body();
-            boolean ready = answer.status() != ACCEPTED;
+            if (answer.status() == ACCEPTED) {
+                if (key.isEmpty() || volume.at("/status/phase").asText().equals("Pending")) {
+                    session.printAnswer(
+                            volume,
+                            "volume " + name + " is not ready yet: " + reason(volume) + checkAgain(session, name));
+                    return ExitCode.UNAVAILABLE;
+                }
+                // It has adopted data, which is being encrypted.
+                volume = new EncryptionWait(session, name, timeout()).await(volume, state -> true);
+            }
+            long entries = volume.at("/usage/entries").asLong();
             session.printAnswer(
                     volume,
-                    ready
-                            ? "volume " + name + " has "
+                    answer.status() != HttpURLConnection.HTTP_OK && entries > 0
+                            ? "volume " + name + " is back with " + Units.count(entries, "entry", "entries")
+                                    + "; see its settings: " + session.moorage() + " volume show " + name
+                            : "volume " + name + " has "
                                     + Units.count(volume.path("replicas").asLong(), "replica", "replicas")
-                                    + "; store a file in it: " + session.moorage() + " put FILE " + name + ":"
-                            : "volume " + name + " is not ready yet: " + reason(volume) + checkAgain(session, name));
-            return ready ? ExitCode.DONE : ExitCode.UNAVAILABLE;
+                                    + "; store a file in it: " + session.moorage() + " put FILE " + name + ":");
+            return ExitCode.DONE;
         }
     }
 
@@ -291,32 +320,24 @@ public final class VolumeCommands extends CliCommand.Group {
         @Parameters(paramLabel = "NAME", description = "name of the volume")
         private String name;
 
-        @Option(
-                names = "--history-window",
-                paramLabel = "TIME",
-                description = "how long every earlier state stays readable, such as 24h; 0 discards that history")
-        private Duration historyWindow;
-
         @Override
         protected ExitCode run() throws IOException {
             Map<String, Object> changes = settings.json();
-            if (historyWindow != null) {
-                changes.put(
-                        "historyWindowSeconds", historyWindow.plusMillis(999).toSeconds());
-            }
             if (changes.isEmpty()) {
                 throw Failure.usage(
                         "nothing to change: give --quota, --quota-entries, --consistency, --compression, --deduplication, --history-window or --label");
             }
-            Answer<JsonNode> answer =
-                    session.client().exchange(ApiRequest.of("PATCH", path(name)).json(changes));
+            Answer<JsonNode> answer = session.client()
+                    .exchange(ApiRequest.of("PATCH", path(name) + "?" + waitParameter(timeout()))
+                            .json(changes));
+            boolean done = answer.status() != ACCEPTED;
             session.printAnswer(
                     answer.body(),
-                    answer.status() == ACCEPTED
-                            ? "the change of volume " + name + " is accepted, but not in effect yet"
-                                    + checkAgain(session, name)
-                            : "volume " + name + " is changed");
-            return ExitCode.DONE;
+                    done
+                            ? "volume " + name + " is changed"
+                            : "the change of volume " + name + " is recorded, but not in effect yet: "
+                                    + reason(answer.body()) + checkAgain(session, name));
+            return done ? ExitCode.DONE : ExitCode.UNAVAILABLE;
         }
     }
 
@@ -393,7 +414,7 @@ public final class VolumeCommands extends CliCommand.Group {
                             + (removed
                                     ? " is deleted"
                                     : " is being deleted: " + reason(remaining) + checkAgain(session, name)));
-            return ExitCode.DONE;
+            return removed ? ExitCode.DONE : ExitCode.UNAVAILABLE;
         }
     }
 }

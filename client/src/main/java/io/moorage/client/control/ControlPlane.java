@@ -27,24 +27,40 @@ public interface ControlPlane extends AutoCloseable {
      *
      * @param name 1 to 63 characters: DNS labels, joined by dots
      * @param replicas 1, 3, 5...; 0 = the cluster's default
-     * @param quotaBytes 0 = unlimited
-     * @param quotaEntries 0 = unlimited
-     * @param consistency UNSPECIFIED = QUORUM
      * @param owner user who creates and owns the volume; "" = no owner
      * @param cloneFrom empty = the volume begins without entries
-     * @param encryption empty = not encrypted
+     * @param settings empty fields get their defaults, or the values of the deleted volume whose data the new one adopts
      */
     record VolumeRequest(
-            String name,
-            int replicas,
-            long quotaBytes,
-            long quotaEntries,
-            Consistency consistency,
-            Map<String, String> labels,
-            String owner,
-            Optional<CloneOrigin> cloneFrom,
-            Reduction reduction,
-            Optional<KeyChoice> encryption) {
+            String name, int replicas, String owner, Optional<CloneOrigin> cloneFrom, VolumeUpdate settings) {
+        /** Quotas of 0, the consistency UNSPECIFIED and no labels count as omitted. */
+        public VolumeRequest(
+                String name,
+                int replicas,
+                long quotaBytes,
+                long quotaEntries,
+                Consistency consistency,
+                Map<String, String> labels,
+                String owner,
+                Optional<CloneOrigin> cloneFrom,
+                Reduction reduction,
+                Optional<KeyChoice> encryption) {
+            this(
+                    name,
+                    replicas,
+                    owner,
+                    cloneFrom,
+                    new VolumeUpdate(
+                            Optional.of(quotaBytes).filter(bytes -> bytes != 0),
+                            Optional.of(quotaEntries).filter(entries -> entries != 0),
+                            Optional.of(consistency).filter(level -> level != Consistency.CONSISTENCY_UNSPECIFIED),
+                            Optional.of(labels).filter(all -> !all.isEmpty()),
+                            Optional.empty(),
+                            Optional.empty(),
+                            reduction,
+                            encryption));
+        }
+
         /** A volume that is no clone. */
         public VolumeRequest(
                 String name,
@@ -65,6 +81,34 @@ public interface ControlPlane extends AutoCloseable {
                     Optional.empty(),
                     new Reduction(Optional.empty(), Optional.empty()),
                     Optional.empty());
+        }
+
+        /** 0 = unlimited. */
+        public long quotaBytes() {
+            return settings.quotaBytes().orElse(0L);
+        }
+
+        /** 0 = unlimited. */
+        public long quotaEntries() {
+            return settings.quotaEntries().orElse(0L);
+        }
+
+        /** UNSPECIFIED = QUORUM. */
+        public Consistency consistency() {
+            return settings.consistency().orElse(Consistency.CONSISTENCY_UNSPECIFIED);
+        }
+
+        public Map<String, String> labels() {
+            return settings.labels().orElse(Map.of());
+        }
+
+        public Reduction reduction() {
+            return settings.reduction();
+        }
+
+        /** Empty = not encrypted. */
+        public Optional<KeyChoice> encryption() {
+            return settings.encryption();
         }
     }
 

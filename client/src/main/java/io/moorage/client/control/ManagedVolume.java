@@ -20,7 +20,7 @@ import java.util.Optional;
  * @param volume spec and usage as its home group reports them
  * @param group home group; null while the volume is being created
  * @param replicas how many copies there should be
- * @param reason why the phase is not READY, or ""
+ * @param reason why the phase is not READY, or why a setting is not in effect; else ""
  * @param members the replicas of its home group
  * @param encryption empty if it is not encrypted
  */
@@ -43,8 +43,13 @@ public record ManagedVolume(
      * @param keySecret the Secret with its wrapping key; null if that is in Vault
      * @param keyGeneration of the data key that it has or is to get
      * @param ready whether all data has that key, and the wrapping key can be used
+     * @param reason of the condition EncryptionReady, such as Rewriting or KeyUnavailable; "" if there is none
      */
-    public record EncryptionState(String keySecret, int keyGeneration, boolean ready, String message) {}
+    public record EncryptionState(String keySecret, int keyGeneration, boolean ready, String reason, String message) {
+        public EncryptionState(String keySecret, int keyGeneration, boolean ready, String message) {
+            this(keySecret, keyGeneration, ready, "", message);
+        }
+    }
 
     public ManagedVolume withEncryption(Optional<EncryptionState> state) {
         return new ManagedVolume(volume, group, replicas, phase, reason, members, state);

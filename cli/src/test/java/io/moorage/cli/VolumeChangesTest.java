@@ -1,0 +1,126 @@
+package io.moorage.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Commands whose work the operator carries out exit with 0 only when it is done. */
+class VolumeChangesTest {
+    private static final String PLAIN = "200 {'name':'v'}";
+
+    @TempDir
+    Path directory;
+
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+    private final List<String> requests = new CopyOnWriteArrayList<>();
+    private final List<String> answers = new CopyOnWriteArrayList<>();
+    private HttpServer server;
+
+    @BeforeEach
+    void serve() throws IOException {
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", this::handle);
+        server.start();
+    }
+
+    @AfterEach
+    void close() {
+        server.stop(0);
+    }
+
+    @Test
+    void changeThatIsNotInEffectFailsWithItsReason() {
+        String pending = "202 {'name':'v','status':{'phase':'Ready','reason':'the cluster is paused'}}";
+        assertThat(moorage("volume set v --history-window 1h", pending)).isEqualTo(5);
+        assertThat(output.toString(UTF_8)).contains("not in effect yet: the cluster is paused");
+        assertThat(moorage("volume rm v", pending)).isEqualTo(5);
+        assertThat(moorage("volume create v", pending)).isEqualTo(5);
+    }
+
+    @Test
+    void createAndSetTakeTheSameSettings() {
+        String settings = " v --quota 1GiB --quota-entries 5 --consistency strong --compression zstd --deduplication"
+                + " --history-window 1h --label a=b";
+        assertThat(moorage("volume set" + settings, PLAIN)).isZero();
+        String fields = requests.get(0).substring(requests.get(0).indexOf('{') + 1);
+        assertThat(fields).contains("\"historyWindowSeconds\":3600");
+        assertThat(moorage("volume create" + settings, PLAIN)).isZero();
+        assertThat(requests.get(0)).startsWith("POST").endsWith(fields);
+    }
+
+    @Test
+    void encryptWaitsUntilAllDataIsEncrypted() {
+        String command = "volume encrypt v --key-secret k";
+        assertThat(moorage(command, PLAIN, encryption(202, 1, "Migrating"), encryption(200, 1, "Encrypted")))
+                .isZero();
+        assertThat(requests).hasSize(3);
+        assertThat(moorage(command + " --no-wait", PLAIN, encryption(202, 1, "Migrating")))
+                .isZero();
+        assertThat(requests).hasSize(2);
+    }
+
+    @Test
+    void encryptFailsIfTheKeyIsMissingAndCanBeRepeated() {
+        String command = "volume encrypt v --key-secret k --timeout 100ms";
+        assertThat(moorage(command, PLAIN, encryption(200, 1, "KeyUnavailable")))
+                .isEqualTo(4);
+        assertThat(output.toString(UTF_8)).contains("is not encrypted as requested", "about KeyUnavailable");
+        assertThat(moorage(command, encryption(200, 1, "Rewriting"), encryption(200, 1, "Encrypted")))
+                .isZero();
+    }
+
+    @Test
+    void rotationIsNotDoneWhileTheFormerKeyIsReady() {
+        String former = encryption(200, 1, "Encrypted");
+        assertThat(moorage("volume rotate-key v", former, former, encryption(200, 2, "Encrypted")))
+                .isZero();
+        assertThat(requests).hasSize(3);
+    }
+
+    private static String encryption(int status, int generation, String reason) {
+        return status + " {'name':'v','encryption':{'keySecret':'k','keyGeneration':" + generation + ",'ready':"
+                + reason.equals("Encrypted") + ",'reason':'" + reason + "','message':'about " + reason + "'}}";
+    }
+
+    /** Runs a command against a server that gives these answers, and repeats the last one. */
+    private int moorage(String command, String... prepared) {
+        output.reset();
+        requests.clear();
+        answers.clear();
+        answers.addAll(List.of(prepared));
+        PrintStream stream = new PrintStream(output, true, UTF_8);
+        Map<String, String> environment = Map.of(
+                "MOORAGE_API",
+                "http://127.0.0.1:" + server.getAddress().getPort(),
+                "MOORAGE_DATA",
+                directory.toString());
+        return MoorageCommand.run(
+                new Console(InputStream.nullInputStream(), stream, stream, false), environment, command.split(" ", -1));
+    }
+
+    private void handle(HttpExchange exchange) throws IOException {
+        requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI() + " "
+                + new String(exchange.getRequestBody().readAllBytes(), UTF_8));
+        String answer = answers.size() > 1 ? answers.remove(0) : answers.get(0);
+        byte[] body = answer.substring(4).replace('\'', '"').getBytes(UTF_8);
+        exchange.sendResponseHeaders(Integer.parseInt(answer.substring(0, 3)), body.length);
+        exchange.getResponseBody().write(body);
+        exchange.close();
+    }
+}

@@ -1,0 +1,27 @@
+package io.moorage.crds;
+
+import org.jspecify.annotations.NullMarked;
+
+/** Annotations and reasons of conditions by which API servers and the operator tell each other about the settings of a Volume. */
+@NullMarked
+public final class VolumeMarks {
+    /** Reason of the condition Degraded: spec.versioning is Disabled, but the volume keeps versions. */
+    public static final String VERSIONS_KEPT = "VersionsKept";
+
+    /** Reason of the condition Degraded: the storage nodes refuse the settings. */
+    public static final String SETTINGS_REFUSED = "SettingsRefused";
+
+    /**
+     * Annotation that an API server writes: the fields of the spec that the request named, separated by commas. The spec cannot tell a
+     * default that was chosen from one that was filled in.
+     */
+    public static final String CHOSEN_SETTINGS = "moorage.io/chosen-settings";
+
+    /** Annotation that the operator writes: the fields that come from the deleted Volume whose data this one adopted. */
+    public static final String INHERITED_SETTINGS = "moorage.io/inherited-settings";
+
+    /** Annotation: if "false", a new Volume adopts the data of a deleted one without its settings, except Object Lock. */
+    public static final String INHERIT_SETTINGS = "moorage.io/inherit-settings";
+
+    private VolumeMarks() {}
+}
