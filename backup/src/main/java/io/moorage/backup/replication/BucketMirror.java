@@ -1,7 +1,10 @@
 package io.moorage.backup.replication;
 
+import com.google.common.collect.Maps;
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.TextFormat;
 import io.moorage.backup.replication.ReplicationTarget.SharedPrefix;
+import io.moorage.backup.repository.S3Listing;
 import io.moorage.client.EntryReader;
 import io.moorage.client.RangeInputStream;
 import io.moorage.client.replication.RoleChanges;
@@ -12,13 +15,17 @@ import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.SiteRole;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
@@ -26,23 +33,35 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.EncodingType;
+import software.amazon.awssdk.services.s3.model.ListMultipartUploadsRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListPartsRequest;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
-import software.amazon.awssdk.services.s3.model.S3Object;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /**
  * A bucket of any S3 store, in which each entry is the object of the same key. One more object, {@link #MARKER}, has the replication
  * state. A bucket is claimed only while it is empty, and the marker is checked before each batch. S3 offers no way to fence single
- * writes or to roll back, so a bucket cannot be promoted. Errors of the store are thrown as the SDK's unchecked exceptions.
+ * writes or to roll back, so a bucket cannot be promoted. Keys and tags that the store refuses do not stop a round: see {@link
+ * BucketRefusals}. Other errors of the store may be thrown as the SDK's unchecked exceptions.
  */
 public final class BucketMirror implements ReplicationTarget {
     static final String MARKER = ".moorage-replication";
 
-    private static final int MAX_MARKER_BYTES = 64 << 10;
+    private static final int MAX_MARKER_BYTES = 512 << 10;
+    /** R2 and Google allow one write per second to a key, and answer 429 to more. */
+    private static final Duration KEY_WRITE_INTERVAL = Duration.ofSeconds(1);
+
+    private static final int TOO_MANY_REQUESTS = 429;
+    /** Within a round, the position is recorded at most this often. */
+    private static final Duration POSITION_INTERVAL = Duration.ofSeconds(5);
 
     private final S3Client s3;
     private final String bucket;
+    private final BucketRefusals refusals = new BucketRefusals();
+    private long markerWrittenNanos = System.nanoTime();
 
     /** Takes ownership of the client. */
     public BucketMirror(S3Client s3, String bucket) {
@@ -53,33 +72,55 @@ public final class BucketMirror implements ReplicationTarget {
     @Override
     public ReplicationState greet(ReplicationState sender) throws IOException {
         // Ignores epoch and role: a user with write access to the bucket could forge them to fence the volume.
-        return readMarker().toBuilder()
+        return loadMarker().toBuilder()
                 .clearEpoch()
                 .setRole(SiteRole.SITE_ROLE_STANDBY)
                 .build();
     }
 
-    private ReplicationState readMarker() throws IOException {
-        try (InputStream text = s3.getObject(request -> request.bucket(bucket).key(MARKER))) {
-            return TextFormat.parse(
-                    new String(text.readNBytes(MAX_MARKER_BYTES), StandardCharsets.UTF_8), ReplicationState.class);
+    private record Marker(ReplicationState state, String refusals) {}
+
+    private Marker readMarker() throws IOException {
+        try (InputStream content =
+                s3.getObject(request -> request.bucket(bucket).key(MARKER))) {
+            String[] parts = new String(content.readNBytes(MAX_MARKER_BYTES), StandardCharsets.UTF_8)
+                    .split("(?m)^" + BucketRefusals.COMMENT, 2);
+            return new Marker(TextFormat.parse(parts[0], ReplicationState.class), parts.length > 1 ? parts[1] : "");
         } catch (NoSuchKeyException e) {
-            return ReplicationState.getDefaultInstance();
+            return new Marker(ReplicationState.getDefaultInstance(), "");
         }
     }
 
-    private ReplicationState writeMarker(ReplicationState.Builder state) {
+    private ReplicationState loadMarker() throws IOException {
+        Marker marker = readMarker();
+        refusals.load(marker.refusals());
+        return marker.state();
+    }
+
+    private ReplicationState writeMarker(ReplicationState.Builder state) throws IOException {
         ReplicationState next = state.setRevision(state.getRevision() + 1).build();
-        byte[] text = TextFormat.printer().printToString(next).getBytes(StandardCharsets.UTF_8);
-        s3.putObject(
+        byte[] text =
+                (TextFormat.printer().printToString(next) + refusals.toComment()).getBytes(StandardCharsets.UTF_8);
+        Runnable write = () -> s3.putObject(
                 request -> request.bucket(bucket).key(MARKER).contentMD5(Md5Utils.md5AsBase64(text)),
                 RequestBody.fromBytes(text));
+        try {
+            write.run();
+        } catch (S3Exception e) {
+            if (e.statusCode() != TOO_MANY_REQUESTS) {
+                throw e;
+            }
+            // The SDK's back-off is random, so all its attempts may fall within the second.
+            Uninterruptibles.sleepUninterruptibly(KEY_WRITE_INTERVAL);
+            write.run();
+        }
+        markerWrittenNanos = System.nanoTime();
         return next;
     }
 
     @Override
     public ReplicationState begin(BeginRound begin, Predicate<String> isWanted) throws IOException {
-        ReplicationState marker = readMarker();
+        ReplicationState marker = loadMarker();
         checkSender(marker, begin);
         ReplicationState.Builder next = marker.toBuilder()
                 .setRole(SiteRole.SITE_ROLE_STANDBY)
@@ -94,6 +135,7 @@ public final class BucketMirror implements ReplicationTarget {
         // After an abandoned round, the bucket equals no checkpoint.
         if (marker.getLineage() != 0 && (round.getBaseId() == 0 || marker.hasIncoming())) {
             next.clearIncoming().getBaseBuilder().clearId();
+            refusals.clear();
             writeMarker(next);
             deleteOthers(isWanted);
             round = ReplicationRound.newBuilder()
@@ -109,9 +151,7 @@ public final class BucketMirror implements ReplicationTarget {
             throw anotherSender();
         }
         if (marker.getLineage() != begin.getSender().getLineage()
-                && !s3.listObjectsV2(request -> request.bucket(bucket).maxKeys(1))
-                        .contents()
-                        .isEmpty()) {
+                && (marker.getLineage() != 0 || allKeys().findAny().isPresent())) {
             throw new IOException(
                     "bucket " + bucket
                             + " holds data that did not come from this volume, and stays untouched; name an empty one in spec.replicateTo.volume");
@@ -123,16 +163,24 @@ public final class BucketMirror implements ReplicationTarget {
                 "another sender has changed " + MARKER + " in bucket " + bucket + "; give each volume its own bucket");
     }
 
-    private void deleteOthers(Predicate<String> isWanted) {
-        for (S3Object object : s3.listObjectsV2Paginator(
-                        request -> request.bucket(bucket).encodingType(EncodingType.URL))
-                .contents()) {
-            if (MirroredObjects.isPortable(object.key()) && !isWanted.test(object.key())) {
-                s3.deleteObject(request -> request.bucket(bucket).key(object.key()));
+    private Stream<String> allKeys() {
+        return S3Listing.keys(
+                s3,
+                ListObjectsV2Request.builder()
+                        .bucket(bucket)
+                        .encodingType(EncodingType.URL)
+                        .build());
+    }
+
+    private void deleteOthers(Predicate<String> isWanted) throws IOException {
+        for (Iterator<String> keys = allKeys().iterator(); keys.hasNext(); ) {
+            String key = keys.next();
+            if (MirroredObjects.isPortable(key) && !isWanted.test(key)) {
+                delete(key);
             }
         }
-        s3.listMultipartUploadsPaginator(request -> request.bucket(bucket))
-                .uploads()
+        S3Listing.uploads(
+                        s3, ListMultipartUploadsRequest.builder().bucket(bucket).build())
                 .forEach(this::abort);
     }
 
@@ -144,9 +192,58 @@ public final class BucketMirror implements ReplicationTarget {
     @Override
     public void put(ReplicationState session, EntryReader reader, SharedPrefix shared) throws IOException {
         Entry entry = reader.entry();
+        Map<String, String> headers = MirroredObjects.headers(entry);
+        Map<String, String> untagged = Maps.filterKeys(headers, name -> !name.equals(MirroredObjects.TAGS));
+        boolean sendsTags = headers.containsKey(MirroredObjects.TAGS) && refusals.mayTakeTags();
+        Optional<S3Exception> refusal = tryUpload(reader, sendsTags ? headers : untagged);
+        if (sendsTags && refusal.filter(BucketRefusals::isRefusal).isPresent()) {
+            S3Exception withTags = refusal.get();
+            refusal = tryUpload(reader, untagged);
+            if (refusal.isEmpty()) {
+                refusals.addTags(withTags);
+            }
+        }
+        if (refusal.isPresent()) {
+            refusals.add(entry.getKey(), refusal.get());
+        } else {
+            refusals.remove(entry.getKey());
+        }
+    }
+
+    /** Returns the store's error; empty if it has the object now. */
+    private Optional<S3Exception> tryUpload(EntryReader reader, Map<String, String> headers) throws IOException {
+        try {
+            upload(reader, override(headers));
+            return Optional.empty();
+        } catch (S3Exception e) {
+            if (BucketRefusals.isRefusal(e) && hasParts(reader.entry())) {
+                abandonUploads(reader.entry().getKey());
+            }
+            return Optional.of(e);
+        }
+    }
+
+    /** The next attempt may have other headers, so it must not continue these uploads. */
+    private void abandonUploads(String key) {
+        try {
+            uploadsOf(key).forEach(this::abort);
+        } catch (S3Exception e) {
+            // A store that refuses the key's name or all uploads in parts has none.
+            if (!BucketRefusals.isRefusal(e)) {
+                throw e;
+            }
+        }
+    }
+
+    private static boolean hasParts(Entry entry) {
+        return entry.getSize() > ReplicationTarget.partBytes(entry.getSize());
+    }
+
+    private void upload(EntryReader reader, AwsRequestOverrideConfiguration headers) throws IOException {
+        Entry entry = reader.entry();
         long size = entry.getSize();
-        if (size > ReplicationTarget.partBytes(size)) {
-            putInParts(reader);
+        if (hasParts(entry)) {
+            putInParts(reader, headers);
             return;
         }
         String md5 = Md5Utils.md5AsBase64(new RangeInputStream(reader, 0, size));
@@ -154,18 +251,23 @@ public final class BucketMirror implements ReplicationTarget {
                 request -> request.bucket(bucket)
                         .key(entry.getKey())
                         .contentMD5(md5)
-                        .overrideConfiguration(headers(entry)),
+                        .overrideConfiguration(headers),
                 body(reader, 0, size));
     }
 
     /** Continues an interrupted upload. A part is reused only if its ETag is the MD5 of the wanted bytes. */
-    private void putInParts(EntryReader reader) throws IOException {
+    private void putInParts(EntryReader reader, AwsRequestOverrideConfiguration headers) throws IOException {
         String key = reader.entry().getKey();
         long size = reader.entry().getSize();
-        String upload = openUpload(reader.entry());
+        String upload = openUpload(reader.entry(), headers);
         Map<Integer, String> present = new HashMap<>();
-        s3.listPartsPaginator(request -> request.bucket(bucket).key(key).uploadId(upload))
-                .parts()
+        S3Listing.parts(
+                        s3,
+                        ListPartsRequest.builder()
+                                .bucket(bucket)
+                                .key(key)
+                                .uploadId(upload)
+                                .build())
                 .forEach(part -> present.put(part.partNumber(), part.eTag()));
         List<CompletedPart> parts = new ArrayList<>();
         long partBytes = ReplicationTarget.partBytes(size);
@@ -192,17 +294,22 @@ public final class BucketMirror implements ReplicationTarget {
         uploadsOf(key).forEach(this::abort);
     }
 
-    private String openUpload(Entry entry) {
+    private String openUpload(Entry entry, AwsRequestOverrideConfiguration headers) {
         return uploadsOf(entry.getKey())
                 .findFirst()
                 .map(MultipartUpload::uploadId)
                 .orElseGet(() -> s3.createMultipartUpload(request ->
-                                request.bucket(bucket).key(entry.getKey()).overrideConfiguration(headers(entry)))
+                                request.bucket(bucket).key(entry.getKey()).overrideConfiguration(headers))
                         .uploadId());
     }
 
     private Stream<MultipartUpload> uploadsOf(String key) {
-        return s3.listMultipartUploads(request -> request.bucket(bucket).prefix(key)).uploads().stream()
+        return S3Listing.uploads(
+                        s3,
+                        ListMultipartUploadsRequest.builder()
+                                .bucket(bucket)
+                                .prefix(key)
+                                .build())
                 .filter(upload -> upload.key().equals(key));
     }
 
@@ -211,9 +318,9 @@ public final class BucketMirror implements ReplicationTarget {
                 request -> request.bucket(bucket).key(upload.key()).uploadId(upload.uploadId()));
     }
 
-    private static AwsRequestOverrideConfiguration headers(Entry entry) {
+    private static AwsRequestOverrideConfiguration override(Map<String, String> headers) {
         AwsRequestOverrideConfiguration.Builder request = AwsRequestOverrideConfiguration.builder();
-        MirroredObjects.headers(entry).forEach(request::putHeader);
+        headers.forEach(request::putHeader);
         return request.build();
     }
 
@@ -223,11 +330,50 @@ public final class BucketMirror implements ReplicationTarget {
     }
 
     @Override
-    public void delete(ReplicationState session, String key) {
+    public void delete(ReplicationState session, String key) throws IOException {
+        delete(key);
+    }
+
+    private void delete(String key) throws IOException {
         try {
             s3.deleteObject(request -> request.bucket(bucket).key(key));
         } catch (NoSuchKeyException e) {
             // Google answers 404 if an earlier attempt has deleted the object.
+        } catch (S3Exception e) {
+            if (!BucketRefusals.isRefusal(e) || !isAbsent(key)) {
+                refusals.add(key, e);
+                return;
+            }
+        }
+        refusals.remove(key);
+    }
+
+    /** A store that refuses a name has no object of it. */
+    private boolean isAbsent(String key) {
+        try {
+            s3.headObject(request -> request.bucket(bucket).key(key));
+            return false;
+        } catch (S3Exception e) {
+            return e.statusCode() == HttpURLConnection.HTTP_NOT_FOUND
+                    || e.statusCode() == HttpURLConnection.HTTP_BAD_REQUEST;
+        }
+    }
+
+    @Override
+    public List<String> keysToRepeat() {
+        return refusals.dueKeys();
+    }
+
+    @Override
+    public Shortfall shortfall() {
+        return refusals.shortfall();
+    }
+
+    @Override
+    public void passBatch(ReplicationState session, ReplicationRound round) throws IOException {
+        ReplicationState.Builder marker = ownMarker(session);
+        if (System.nanoTime() - markerWrittenNanos >= POSITION_INTERVAL.toNanos()) {
+            writeMarker(marker.setIncoming(round));
         }
     }
 
@@ -242,7 +388,7 @@ public final class BucketMirror implements ReplicationTarget {
     }
 
     private ReplicationState.Builder ownMarker(ReplicationState session) throws IOException {
-        ReplicationState marker = readMarker();
+        ReplicationState marker = readMarker().state();
         if (marker.getFence() != session.getFence()) {
             throw anotherSender();
         }

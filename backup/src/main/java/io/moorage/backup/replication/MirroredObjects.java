@@ -11,6 +11,9 @@ import java.util.regex.Pattern;
 
 /** Translates entries into objects of a foreign S3 store, within the limits of Amazon S3. */
 final class MirroredObjects {
+    /** The header with an object's tags. */
+    static final String TAGS = "x-amz-tagging";
+
     private static final int MAX_KEY_BYTES = 1024;
     private static final int MAX_METADATA_BYTES = 2048;
     /** Amazon allows 8 KiB for all headers, including the signature. */
@@ -28,7 +31,7 @@ final class MirroredObjects {
             "s3.content-encoding", "Content-Encoding",
             "s3.content-language", "Content-Language",
             "s3.expires", "Expires",
-            "s3.tags", "x-amz-tagging");
+            "s3.tags", TAGS);
 
     private MirroredObjects() {}
 

@@ -7,6 +7,10 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
 import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
 import java.util.function.Predicate;
 
 /** The copy of a volume at the other site. {@link #put} and {@link #delete} are called by several threads. */
@@ -14,6 +18,16 @@ public interface ReplicationTarget extends AutoCloseable {
     /** The first bytes of a file, which the target has under a key of the base checkpoint. */
     record SharedPrefix(String baseKey, long length) {
         static final SharedPrefix NONE = new SharedPrefix("", 0);
+    }
+
+    /**
+     * What the target has refused, although {@link #canStore} allows it.
+     *
+     * @param keys those that are missing or outdated, with the target's reasons
+     * @param tags the reason why some objects lack their tags
+     */
+    record Shortfall(SortedMap<String, String> keys, Optional<String> tags) {
+        public static final Shortfall NONE = new Shortfall(Collections.emptySortedMap(), Optional.empty());
     }
 
     /** Tells the target the sender's state, and returns the target's. Its copy id is 0 if it cannot be promoted. */
@@ -36,6 +50,21 @@ public interface ReplicationTarget extends AutoCloseable {
 
     /** Records how far the round is. */
     void advance(ReplicationState session, ReplicationRound round) throws IOException;
+
+    /** Like {@link #advance}, but the target may skip the record: the round continues at once. */
+    default void passBatch(ReplicationState session, ReplicationRound round) throws IOException {
+        advance(session, round);
+    }
+
+    /** Returns refused keys that the round shall put or delete again before it commits. */
+    default List<String> keysToRepeat() {
+        return List.of();
+    }
+
+    /** Valid after {@link #greet}. */
+    default Shortfall shortfall() {
+        return Shortfall.NONE;
+    }
 
     /** Records that the target equals the round's checkpoint. */
     void commit(ReplicationState session, ReplicationRound round) throws IOException;

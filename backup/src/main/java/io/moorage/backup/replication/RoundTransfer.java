@@ -70,14 +70,32 @@ final class RoundTransfer {
         for (int limit = isResumed ? 1 : BATCH_KEYS; keys.hasNext(); limit = BATCH_KEYS) {
             sendBatch(keys, limit);
             if (keys.hasNext()) {
-                target.advance(session, round.build());
                 if (System.nanoTime() - start > TIME_SLICE.toNanos()) {
+                    target.advance(session, round.build());
                     return Optional.empty();
                 }
+                target.passBatch(session, round.build());
             }
+        }
+        for (String key : target.keysToRepeat()) {
+            repeat(key);
         }
         target.commit(session, round.build());
         return Optional.of(round.getCheckpoint());
+    }
+
+    private void repeat(String key) throws IOException {
+        try (EntryReader reader = open(key, version)) {
+            if (replicated(reader).filter(target::canStore).isPresent()) {
+                target.put(session, reader, SharedPrefix.NONE);
+            } else {
+                target.delete(session, key);
+            }
+        } catch (IOException e) {
+            // Otherwise each further attempt would send the last batch again.
+            target.advance(session, round.build());
+            throw new IOException("cannot send '" + key + "': " + e.getMessage(), e);
+        }
     }
 
     private void sendBatch(Iterator<ChangedKey> keys, int limit) throws IOException, InterruptedException {

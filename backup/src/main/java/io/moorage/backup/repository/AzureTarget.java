@@ -254,7 +254,7 @@ final class AzureTarget implements Target {
             String why = e instanceof BlobStorageException refusal
                     ? refusal.getErrorCode() + " (status " + refusal.getStatusCode()
                             + "); check the container and the credentials"
-                    : e + "; check the account and the endpoint";
+                    : StoreFailures.describe(e) + "; check the account and the endpoint";
             throw new IOException("cannot " + action + " in " + this + ": " + why, e);
         }
     }

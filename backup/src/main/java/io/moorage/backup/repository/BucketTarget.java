@@ -17,21 +17,23 @@ import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.LegacyMd5Plugin;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.DefaultRetention;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.ObjectLockConfiguration;
 import software.amazon.awssdk.services.s3.model.ObjectLockRule;
 import software.amazon.awssdk.services.s3.model.S3Exception;
-import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /**
@@ -60,8 +62,13 @@ final class BucketTarget implements Target {
         UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder();
         location.trustManagers().ifPresent(trusted -> http.tlsTrustManagersProvider(() -> trusted));
         S3ClientBuilder builder = S3Client.builder()
-                .httpClientBuilder(http)
-                .region(Region.of(location.region().orElse(isGoogle ? "auto" : "us-east-1")))
+                // The URL connection client holds nothing that must be closed.
+                .httpClient(new RefusalReadingClient(http.build()))
+                .region(Region.of(location.region().orElseGet(() -> defaultRegion(location))))
+                // Follows a store that names another region for the bucket.
+                .crossRegionAccessEnabled(!isGoogle)
+                // MinIO before 2025 and Storj extend an object lock only with Content-MD5.
+                .addPlugin(LegacyMd5Plugin.create())
                 .credentialsProvider(StaticCredentialsProvider.create(credentials(location)))
                 // Google and many other stores know neither aws-chunked bodies nor the newer checksums.
                 .serviceConfiguration(settings -> settings.chunkedEncodingEnabled(false))
@@ -72,6 +79,17 @@ final class BucketTarget implements Target {
                 .ifPresent(
                         address -> builder.endpointOverride(URI.create(address)).forcePathStyle(true));
         this.client = builder.build();
+    }
+
+    /** The region of this process selects Amazon's partition, such as China, which no redirect leaves. */
+    private String defaultRegion(TargetLocation location) {
+        return isGoogle
+                ? "auto"
+                : SdkSystemSetting.AWS_REGION
+                        .getStringValue()
+                        .filter(region ->
+                                !region.isBlank() && location.endpoint().isEmpty())
+                        .orElse("us-east-1");
     }
 
     private static AwsCredentials credentials(TargetLocation location) throws RepositoryException {
@@ -139,15 +157,11 @@ final class BucketTarget implements Target {
 
     @Override
     public List<String> listPaths(String directory) throws IOException {
-        return call(
-                "list " + directory,
-                () -> client
-                        .listObjectsV2Paginator(
-                                request -> request.bucket(bucket).prefix(prefix + directory + "/"))
-                        .contents()
-                        .stream()
-                        .map(S3Object::key)
-                        .toList());
+        ListObjectsV2Request below = ListObjectsV2Request.builder()
+                .bucket(bucket)
+                .prefix(prefix + directory + "/")
+                .build();
+        return call("list " + directory, () -> S3Listing.keys(client, below).toList());
     }
 
     @Override
@@ -224,7 +238,7 @@ final class BucketTarget implements Target {
                 && GoogleTarget.isRetention(refusal.awsErrorDetails().errorCode())) {
             return GoogleTarget.retained(what, this, e);
         }
-        return new IOException("cannot " + what + " in " + this + ": " + e.getMessage(), e);
+        return new IOException("cannot " + what + " in " + this + ": " + StoreFailures.describe(e), e);
     }
 
     S3Client client() {

@@ -3,12 +3,15 @@ package io.moorage.backup.repository;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,9 +22,15 @@ final class DirectoryTarget implements Target {
     private static final String TEMPORARY_SUFFIX = ".tmp";
 
     private final Path directory;
+    private final FileSync sync;
 
     DirectoryTarget(Path directory) {
+        this(directory, new FileSync());
+    }
+
+    DirectoryTarget(Path directory, FileSync sync) {
         this.directory = directory;
+        this.sync = sync;
     }
 
     @Override
@@ -52,11 +61,13 @@ final class DirectoryTarget implements Target {
             write(directory.resolve(name), content, length);
         } catch (IOException e) {
             throw new IOException(
-                    "cannot write " + name + " in " + this + ": " + e + "; check its free space and permissions", e);
+                    "cannot write " + name + " in " + this + ": " + StoreFailures.describe(e)
+                            + "; check its free space and permissions",
+                    e);
         }
     }
 
-    private static void write(Path file, byte[] content, int length) throws IOException {
+    private void write(Path file, byte[] content, int length) throws IOException {
         createDirectory(file.getParent());
         Path temporary = file.resolveSibling(file.getFileName() + "-" + UUID.randomUUID() + TEMPORARY_SUFFIX);
         try {
@@ -66,27 +77,20 @@ final class DirectoryTarget implements Target {
                 while (bytes.hasRemaining()) {
                     channel.write(bytes);
                 }
-                channel.force(true);
+                sync.file(channel, file);
             }
             Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } finally {
             Files.deleteIfExists(temporary);
         }
-        sync(file.getParent());
+        sync.directory(file.getParent());
     }
 
-    private static void createDirectory(Path path) throws IOException {
+    private void createDirectory(Path path) throws IOException {
         if (!Files.isDirectory(path)) {
             createDirectory(path.getParent());
             Files.createDirectories(path);
-            sync(path.getParent());
-        }
-    }
-
-    /** Makes changes of a directory durable. Otherwise a power failure could keep an index and lose its packs. */
-    private static void sync(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
+            sync.directory(path.getParent());
         }
     }
 
@@ -94,7 +98,7 @@ final class DirectoryTarget implements Target {
     public void delete(String name) throws IOException {
         Path file = directory.resolve(name);
         if (Files.deleteIfExists(file)) {
-            sync(file.getParent());
+            sync.directory(file.getParent());
         }
     }
 
@@ -105,12 +109,26 @@ final class DirectoryTarget implements Target {
         try (DirectoryStream<Path> children = Files.newDirectoryStream(directory.resolve(name))) {
             for (Path child : children) {
                 String path = name + "/" + child.getFileName();
-                paths.addAll(Files.isDirectory(child) ? listPaths(path) : List.of(path));
+                paths.addAll(isDirectory(child) ? listPaths(path) : List.of(path));
             }
         } catch (NoSuchFileException e) {
             return List.of();
+        } catch (DirectoryIteratorException | FileSystemException e) {
+            throw new IOException(
+                    "cannot list " + name + " in " + this + ": " + StoreFailures.describe(e)
+                            + "; check the disk and its permissions",
+                    e);
         }
         return paths;
+    }
+
+    /** Unlike Files.isDirectory, fails if the answer is unknown: the files below would seem to be missing. */
+    private static boolean isDirectory(Path path) throws IOException {
+        try {
+            return Files.readAttributes(path, BasicFileAttributes.class).isDirectory();
+        } catch (NoSuchFileException e) {
+            return false;
+        }
     }
 
     @Override

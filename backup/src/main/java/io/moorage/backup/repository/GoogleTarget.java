@@ -16,17 +16,15 @@ import com.google.api.services.storage.model.Objects;
 import com.google.api.services.storage.model.StorageObject;
 import com.google.auth.http.HttpCredentialsAdapter;
 import com.google.auth.oauth2.GoogleCredentials;
-import com.google.auth.oauth2.ServiceAccountCredentials;
+import com.google.common.base.Strings;
 import com.google.common.math.LongMath;
 import com.google.common.primitives.Ints;
 import io.moorage.backup.repository.TargetLocation.Credential;
 import io.moorage.protocol.Crc32c;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.RoundingMode;
 import java.net.HttpURLConnection;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
@@ -76,11 +74,13 @@ final class GoogleTarget implements Target {
                         GsonFactory.getDefaultInstance(),
                         request -> prepare(request, credentials))
                 .setApplicationName("moorage");
-        // The variable by which Google's own tools are sent to an emulator.
-        location.endpoint()
-                .or(() -> Optional.ofNullable(System.getenv("STORAGE_EMULATOR_HOST")))
-                .ifPresent(storage::setRootUrl);
+        endpoint(location).ifPresent(storage::setRootUrl);
         return storage.build();
+    }
+
+    private static Optional<String> endpoint(TargetLocation location) {
+        // The variable by which Google's own tools are sent to an emulator.
+        return location.endpoint().or(() -> Optional.ofNullable(System.getenv("STORAGE_EMULATOR_HOST")));
     }
 
     private static GoogleCredentials credentials(TargetLocation location) throws RepositoryException {
@@ -96,11 +96,10 @@ final class GoogleTarget implements Target {
                         e);
             }
         }
-        byte[] key = location.require(Credential.SERVICE_ACCOUNT_KEY).getBytes(StandardCharsets.UTF_8);
+        String key = location.require(Credential.SERVICE_ACCOUNT_KEY);
         try {
-            // No other type of credentials: those can name files and programs of this machine.
-            return ServiceAccountCredentials.fromStream(new ByteArrayInputStream(key))
-                    .createWithUseJwtAccessWithScope(true);
+            // The CAs of the Secret are for the store, not for Google's token server.
+            return GoogleKeys.credentials(key, endpoint(location), NetHttpTransport::new);
         } catch (IOException | IllegalArgumentException e) {
             throw new RepositoryException(
                     "the serviceAccountKey for " + location
@@ -189,7 +188,11 @@ final class GoogleTarget implements Target {
                 if (page.getItems() != null) {
                     page.getItems().forEach(object -> paths.add(object.getName()));
                 }
-                list.setPageToken(page.getNextPageToken());
+                String next = Strings.emptyToNull(page.getNextPageToken());
+                if (next != null && next.equals(list.getPageToken())) {
+                    throw new IOException("the store sends the same page again and again");
+                }
+                list.setPageToken(next);
             } while (list.getPageToken() != null);
         } catch (IOException e) {
             throw failure("list " + directory, e);
@@ -314,7 +317,7 @@ final class GoogleTarget implements Target {
             return retained(action, this, e);
         }
         String why = status(e) == 0
-                ? e + "; check the endpoint"
+                ? StoreFailures.describe(e) + "; check the endpoint and the credentials"
                 : "status " + status(e) + "; check the bucket and the credentials";
         return new IOException("cannot " + action + " in " + this + ": " + why, e);
     }

@@ -84,7 +84,7 @@ public final class Repository implements Closeable {
      * @param password that the repository was created with, or that was added later
      * @throws LockedException if another process uses it in a way that forbids this access
      * @throws RetainedException if the access is {@code MAINTAIN}, and the target refuses deletions
-     * @throws RepositoryException if there is none, or it has another password
+     * @throws RepositoryException if there is none, it has another password, or its version forbids this access
      */
     public static Repository open(TargetLocation location, String password, Access access) throws IOException {
         return open(location.open(), password, access);
@@ -98,6 +98,9 @@ public final class Repository implements Closeable {
                             ? RepositoryFiles.openOrCreate(target, password)
                             : RepositoryFiles.open(target, password));
             opened = repository;
+            if (access == Access.APPEND || access == Access.MAINTAIN) {
+                repository.files.checkWritable();
+            }
             repository.lock(access);
             repository.readBackupsAndIndex();
             return repository;

@@ -1,6 +1,7 @@
 package io.moorage.backup.repository;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdInputStream;
@@ -17,8 +18,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 
-/** Finds or creates the master key of a repository, and reads and writes its encrypted JSON files. Thread-safe. */
-record RepositoryFiles(Target target, RepositoryKey key) {
+/**
+ * Finds or creates the master key of a repository, and reads and writes its encrypted JSON files. Thread-safe.
+ *
+ * @param isVersion1 whether the repository has restic's first format, which knows no compression
+ */
+record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
     static final String CONFIG = "config";
 
     private static final ObjectMapper JSON =
@@ -34,7 +39,11 @@ record RepositoryFiles(Target target, RepositoryKey key) {
     /** Looking up a digest takes as long as hashing a small file. */
     private static final ThreadLocal<MessageDigest> DIGESTS = ThreadLocal.withInitial(BulkCrypto::sha256);
 
-    /** @throws RepositoryException if there is no repository, or it has another password */
+    RepositoryFiles(Target target, RepositoryKey key) {
+        this(target, key, false);
+    }
+
+    /** @throws RepositoryException if there is no repository, or it has another password or an unknown version */
     static RepositoryFiles open(Target target, String password) throws IOException {
         List<String> names = target.list("keys");
         if (names.isEmpty()) {
@@ -45,7 +54,7 @@ record RepositoryFiles(Target target, RepositoryKey key) {
                                     + " has lost its directory 'keys'; put it back, or use another URL");
         }
         // A key that could not be withdrawn (see createKey) has the same password, but does not decrypt the config.
-        Optional<byte[]> config = names.size() > 1 ? target.read(CONFIG) : Optional.empty();
+        Optional<byte[]> config = target.read(CONFIG);
         Optional<RepositoryKey> fallback = Optional.empty();
         for (String name : names) {
             Optional<byte[]> file = target.read("keys/" + name);
@@ -54,7 +63,7 @@ record RepositoryFiles(Target target, RepositoryKey key) {
             if (key.isPresent()
                     && (config.isEmpty()
                             || key.get().decrypt(config.get(), 0, -1).isPresent())) {
-                return new RepositoryFiles(target, key.get());
+                return new RepositoryFiles(target, key.get()).withVersionOf(config);
             }
             fallback = fallback.isPresent() ? fallback : key;
         }
@@ -63,6 +72,28 @@ record RepositoryFiles(Target target, RepositoryKey key) {
                 target,
                 fallback.orElseThrow(() -> new RepositoryException("the key does not open the repository in " + target
                         + ": use the one with which it was created")));
+    }
+
+    private RepositoryFiles withVersionOf(Optional<byte[]> config) throws IOException {
+        Optional<JsonNode> settings = decode(config, JsonNode.class);
+        if (settings.isEmpty()) {
+            return this;
+        }
+        JsonNode version = settings.get().path("version");
+        if (!version.isInt() || (version.intValue() != 1 && version.intValue() != VERSION)) {
+            throw new RepositoryException("the repository in " + target + " has version " + version.asText("unknown")
+                    + " of restic's format, but Moorage knows only 1 and 2; upgrade Moorage, or use another URL");
+        }
+        return new RepositoryFiles(target, key, version.intValue() == 1);
+    }
+
+    /** @throws RepositoryException if restic could no longer read the repository after Moorage has added packs or an index */
+    void checkWritable() throws RepositoryException {
+        if (isVersion1) {
+            throw new RepositoryException(
+                    "the repository in " + target + " has version 1 of restic's format, which Moorage"
+                            + " only reads; run `restic migrate upgrade_repo_v2` with restic 0.14 or later, or use another URL");
+        }
     }
 
     /** Opens a repository, creates it, or completes a creation that was interrupted. */
@@ -106,7 +137,11 @@ record RepositoryFiles(Target target, RepositoryKey key) {
 
     /** Reads a JSON file; empty if it is missing or damaged. */
     <T> Optional<T> read(String name, Class<T> type) throws IOException {
-        Optional<byte[]> decrypted = target.read(name).flatMap(file -> key.decrypt(file, 0, -1));
+        return decode(target.read(name), type);
+    }
+
+    private <T> Optional<T> decode(Optional<byte[]> stored, Class<T> type) throws IOException {
+        Optional<byte[]> decrypted = stored.flatMap(file -> key.decrypt(file, 0, -1));
         if (decrypted.isEmpty()) {
             return Optional.empty();
         }
@@ -118,10 +153,10 @@ record RepositoryFiles(Target target, RepositoryKey key) {
         }
     }
 
-    /** Writes a compressed JSON file, and returns its name within the directory. */
+    /** Writes a JSON file, compressed if the version allows it, and returns its name within the directory. */
     String write(String directory, Object content) throws IOException {
-        byte[] encrypted =
-                key.encrypt(Bytes.concat(new byte[] {COMPRESSED}, Zstd.compress(JSON.writeValueAsBytes(content))));
+        byte[] json = JSON.writeValueAsBytes(content);
+        byte[] encrypted = key.encrypt(isVersion1 ? json : Bytes.concat(new byte[] {COMPRESSED}, Zstd.compress(json)));
         String name = sha256(encrypted, encrypted.length);
         target.write(directory + "/" + name, encrypted);
         return name;

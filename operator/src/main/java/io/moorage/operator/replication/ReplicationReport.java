@@ -2,6 +2,7 @@ package io.moorage.operator.replication;
 
 import com.google.common.base.Strings;
 import io.fabric8.kubernetes.api.model.Condition;
+import io.moorage.backup.replication.ReplicationTarget.Shortfall;
 import io.moorage.client.replication.RoleChanges;
 import io.moorage.client.replication.WriteLeases;
 import io.moorage.crds.ReplicationStatusBuilder;
@@ -27,6 +28,8 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
     private static final Explanation SENDING = new Explanation("Sending", "the other site follows this volume");
     private static final Explanation FOLLOWING = new Explanation(
             "Following", "the volume is a read-only copy; status.replication.checkpointTime says how recent");
+    /** Some stores have no tags, so this is no problem that should raise an alert for ever. */
+    private static final String WITHOUT_TAGS = "SendingWithoutTags";
     /** Reasons that are steps of a first copy or of a switch. */
     private static final Set<String> TRANSIENT =
             Set.of("Connecting", "FirstCopy", "CatchingUp", "Demoting", "Demoted", "Resyncing", "Promoting");
@@ -83,7 +86,10 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
     private VolumeStatus with(ReplicationStatus replication, Explanation why) {
         StatusConditions conditions =
                 new StatusConditions(status.conditions(), resource.getMetadata().getGeneration(), Instant.now());
-        conditions.set(CONDITION, why.equals(SENDING) || why.equals(FOLLOWING), why);
+        conditions.set(
+                CONDITION,
+                why.equals(SENDING) || why.equals(FOLLOWING) || why.reason().equals(WITHOUT_TAGS),
+                why);
         return VolumeStatusBuilder.builder(status)
                 .replication(replication)
                 .conditions(conditions.list())
@@ -106,7 +112,7 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
         }
         return switch (state.getRole()) {
             case SITE_ROLE_PRIMARY, SITE_ROLE_DEMOTING ->
-                task.sendProblem().orElseGet(() -> explainSender(state, task.assignment()));
+                task.sendProblem().orElseGet(() -> explainSender(state, task.assignment(), task.shortfall()));
             case SITE_ROLE_FENCED ->
                 new Explanation(
                         "Fenced",
@@ -119,7 +125,8 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
         };
     }
 
-    private static Explanation explainSender(ReplicationState state, ReplicationTask.Assignment assignment) {
+    static Explanation explainSender(
+            ReplicationState state, ReplicationTask.Assignment assignment, Shortfall shortfall) {
         Optional<Site> site = assignment.site();
         if (site.isEmpty()) {
             return new Explanation(
@@ -131,6 +138,17 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
                             "DemotionRefused",
                             "the volume is read-only, but a bucket cannot take over; set spec.role: Primary")
                     : new Explanation("Demoting", "the volume is read-only and sends its last writes");
+        }
+        if (!shortfall.keys().isEmpty()) {
+            String first = shortfall.keys().firstKey();
+            return new Explanation(
+                    "EntriesRefused",
+                    "the bucket refuses '" + first + "'"
+                            + (shortfall.keys().size() == 1
+                                    ? ""
+                                    : " and " + (shortfall.keys().size() - 1) + " more")
+                            + ": " + shortfall.keys().get(first)
+                            + ". Other entries are sent. Correct the bucket's permissions, or the name or metadata of the entry; it is tried again every 5 minutes");
         }
         if (state.getBase().getSkippedEntries() > 0) {
             return new Explanation(
@@ -144,9 +162,16 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
                     "spec.replicateTo.maxLag is not in force until the lag is below half of it, and all storage nodes are upgraded");
         }
         return state.hasBase()
-                ? SENDING
+                ? shortfall.tags().map(ReplicationReport::withoutTags).orElse(SENDING)
                 : new Explanation(
                         "FirstCopy", "copying all entries to site " + site.get().name());
+    }
+
+    private static Explanation withoutTags(String refusal) {
+        return new Explanation(
+                WITHOUT_TAGS,
+                "the bucket follows this volume, but objects lack their tags: " + refusal
+                        + ". If the store has tags, allow s3:PutObjectTagging, then remove spec.replicateTo and add it again");
     }
 
     private Explanation explainStandby(ReplicationState state) {

@@ -8,8 +8,10 @@ import io.moorage.backup.replication.ReplicationSender.Backlog;
 import io.moorage.backup.replication.ReplicationSender.SendPolicy;
 import io.moorage.backup.replication.ReplicationSender.SendResult;
 import io.moorage.backup.replication.ReplicationTarget;
+import io.moorage.backup.replication.ReplicationTarget.Shortfall;
 import io.moorage.backup.replication.StandbyConnection;
 import io.moorage.backup.replication.StandbyTarget;
+import io.moorage.backup.repository.StoreFailures;
 import io.moorage.backup.repository.TargetLocation;
 import io.moorage.backup.repository.TargetLocation.Credential;
 import io.moorage.client.MoorageClient;
@@ -40,6 +42,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import software.amazon.awssdk.core.exception.SdkException;
 
 /**
  * The background work for one volume, in two loops. One sends, and may wait for the other site for minutes. The other rolls back and
@@ -86,6 +89,7 @@ final class ReplicationTask implements AutoCloseable {
     private final PromotionGuard promotionGuard = new PromotionGuard(System::nanoTime);
 
     private volatile Lag lag;
+    private volatile Shortfall shortfall = Shortfall.NONE;
     private volatile Explanation sendProblem;
     private volatile Explanation localProblem;
 
@@ -140,6 +144,11 @@ final class ReplicationTask implements AutoCloseable {
         return Optional.ofNullable(sendProblem);
     }
 
+    /** Returns what the target has refused, as of the latest round. */
+    Shortfall shortfall() {
+        return shortfall;
+    }
+
     Optional<Explanation> localProblem() {
         return Optional.ofNullable(localProblem);
     }
@@ -183,6 +192,7 @@ final class ReplicationTask implements AutoCloseable {
         Duration pause = Duration.ZERO;
         try {
             SendResult result = send(site);
+            shortfall = target == null ? Shortfall.NONE : target.shortfall();
             sendProblem = explain(result);
             backOff = INTERVAL;
             if (site.type() == SiteType.S3 && result != SendResult.MORE) {
@@ -278,7 +288,9 @@ final class ReplicationTask implements AutoCloseable {
 
     private String describe(Exception failure) {
         LOG.debug("replication of volume {} failed, and is tried again", assignment.volume.name(), failure);
-        return Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+        return failure instanceof SdkException || failure.getMessage() == null
+                ? StoreFailures.describe(failure)
+                : failure.getMessage();
     }
 
     private synchronized void closeTarget() {

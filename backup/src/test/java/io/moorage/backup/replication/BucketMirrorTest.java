@@ -1,0 +1,224 @@
+package io.moorage.backup.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.TextFormat;
+import io.moorage.backup.replication.ReplicationSender.SendPolicy;
+import io.moorage.backup.replication.ReplicationSender.SendResult;
+import io.moorage.backup.replication.ReplicationTarget.Shortfall;
+import io.moorage.backup.repository.ScriptedServer.Response;
+import io.moorage.backup.repository.SparseBucket;
+import io.moorage.backup.repository.SparseBucket.Stored;
+import io.moorage.client.CallOptions;
+import io.moorage.client.PutOptions;
+import io.moorage.client.VolumeStore;
+import io.moorage.client.replication.RoleChanges;
+import io.moorage.protocol.v1.BeginRound;
+import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.ObjectLock;
+import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.ReplicationRound;
+import io.moorage.protocol.v1.ReplicationState;
+import io.moorage.testkit.InProcessCluster;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Replicates to buckets that behave like those of Amazon, R2, B2 and MinIO. */
+class BucketMirrorTest {
+    private static final int IN_PARTS = (8 << 20) + 1;
+    private static final AtomicInteger NAMES = new AtomicInteger();
+    private static InProcessCluster cluster;
+
+    private SparseBucket bucket;
+    private VolumeStore volume;
+
+    @BeforeAll
+    static void startCluster(@TempDir Path directory) throws Exception {
+        cluster = new InProcessCluster(directory, 1, Map.of());
+    }
+
+    @AfterAll
+    static void stopCluster() {
+        cluster.close();
+    }
+
+    @BeforeEach
+    void start() throws IOException {
+        bucket = new SparseBucket();
+        volume = cluster.volume("mirrored-" + NAMES.incrementAndGet());
+        volume.replication().update(own -> RoleChanges.declarePrimary(own, "", 0));
+        put("z", 1, "");
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        bucket.close();
+    }
+
+    private void put(String key, int size, String tags) throws IOException {
+        List<MetadataItem> attributes = tags.isEmpty()
+                ? List.of()
+                : List.of(MetadataItem.newBuilder()
+                        .setName("s3.tags")
+                        .setValue(tags)
+                        .build());
+        PutOptions options = new PutOptions(
+                key,
+                "",
+                List.of(),
+                Precondition.getDefaultInstance(),
+                List::of,
+                () -> attributes,
+                ObjectLock.getDefaultInstance());
+        volume.put(options, new ByteArrayInputStream(new byte[size]), size, CallOptions.DEFAULT);
+    }
+
+    private BucketMirror mirror() throws IOException {
+        return new BucketMirror(bucket.location().openS3(), "bucket");
+    }
+
+    /** Runs a round as a restarted operator would. */
+    private Shortfall send() throws IOException, InterruptedException {
+        try (BucketMirror mirror = mirror()) {
+            assertThat(new ReplicationSender(cluster.client(), volume.volume()).send(mirror, new SendPolicy(true, 0)))
+                    .isEqualTo(SendResult.DONE);
+            return mirror.shortfall();
+        }
+    }
+
+    private void forceFullCopy() {
+        volume.replication().update(own -> own.toBuilder().clearBase().build());
+    }
+
+    @Test
+    void bucketWithDataBehindEmptyPagesIsNotClaimed() {
+        bucket.add("foreign");
+        assertThatThrownBy(this::send).hasMessageContaining("did not come from this volume");
+        assertThat(bucket.objects).containsOnlyKeys("foreign");
+    }
+
+    @Test
+    void bucketWhoseListingCannotContinueIsNotClaimed() {
+        bucket.refusals = request -> Optional.of(SparseBucket.page("", true, ""))
+                .filter(page -> request.query().containsKey("list-type"));
+        assertThatThrownBy(this::send).hasMessageContaining("cut a listing short");
+        assertThat(bucket.objects).isEmpty();
+    }
+
+    @Test
+    void objectsAndUploadsBehindEmptyPagesAreFound() throws Exception {
+        bucket.uploads.put("interrupted", new Stored("large", ""));
+        put("large", IN_PARTS, "");
+        send();
+        assertThat(bucket.uploads).isEmpty();
+
+        volume.delete("large", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+        bucket.uploads.put("abandoned", new Stored("gone", ""));
+        forceFullCopy();
+        send();
+        assertThat(bucket.objects).containsOnlyKeys(BucketMirror.MARKER, "z");
+        assertThat(bucket.uploads).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"501, NotImplemented, 1", "400, InvalidArgument, 1", "403, AccessDenied, " + IN_PARTS})
+    void refusedTagsAreLeftOutAndReported(int status, String code, int size) throws Exception {
+        bucket.refusals = request -> Optional.of(Response.error(status, code, "Unsupported header x-amz-tagging"))
+                .filter(refusal -> request.headers().containsKey("x-amz-tagging"));
+        put("tagged", size, "k=v");
+        assertThat(send().tags().orElseThrow()).contains(code);
+        assertThat(bucket.objects).containsKeys("tagged", "z");
+        assertThat(bucket.objects.get("tagged").content().size()).isEqualTo(size);
+
+        bucket.refusals = request -> Optional.empty();
+        assertThat(send().tags()).as("the object still lacks them").isPresent();
+        forceFullCopy();
+        assertThat(send()).isEqualTo(Shortfall.NONE);
+        assertThat(bucket.objects.get("tagged").tags()).isEqualTo("k=v");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"400, XMinioInvalidObjectName", "403, AccessDenied", "409, XMinioObjectExistsAsDirectory"})
+    void refusedKeysAreReportedAndTriedAgain(int status, String code) throws Exception {
+        bucket.refusals = request -> Optional.of(Response.error(status, code, "no"))
+                .filter(refusal -> request.path().contains("bad"));
+        put("bad \"ü\"", 1, "k=v");
+        put("bad too", 1, "");
+        Shortfall shortfall = send();
+        assertThat(shortfall.keys()).containsOnlyKeys("bad \"ü\"", "bad too");
+        assertThat(shortfall.keys().get("bad too")).contains(code);
+        assertThat(shortfall.tags()).isEmpty();
+        assertThat(bucket.objects).containsOnlyKeys(BucketMirror.MARKER, "z");
+        String marker = bucket.objects.get(BucketMirror.MARKER).content().toStringUtf8();
+        assertThat(TextFormat.parse(marker, ReplicationState.class).hasBase())
+                .as("earlier releases read the marker")
+                .isTrue();
+        assertThat(send()).isEqualTo(shortfall);
+
+        volume.delete("bad too", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+        assertThat(send().keys().containsKey("bad too"))
+                .as("a 400 proves that there is no such object")
+                .isEqualTo(status != 400);
+
+        bucket.refusals = request -> Optional.empty();
+        put("y", 1, "");
+        assertThat(send()).isEqualTo(Shortfall.NONE);
+        assertThat(bucket.objects).containsOnlyKeys(BucketMirror.MARKER, "bad \"ü\"", "y", "z");
+    }
+
+    @Test
+    void tooManyRefusalsStopTheRoundAndNoneIsForgotten() throws Exception {
+        bucket.refusals = request -> Optional.of(Response.error(403, "AccessDenied", "no"))
+                .filter(refusal -> request.path().contains("bad"));
+        for (int i = 0; i <= BucketRefusals.MAX_KEYS; i++) {
+            put("bad" + i, 1, "");
+        }
+        assertThatThrownBy(this::send).hasMessageContainingAll("cannot send 'bad", "AccessDenied", "100 other keys");
+        bucket.refusals = request -> Optional.empty();
+        assertThat(send()).isEqualTo(Shortfall.NONE);
+        assertThat(bucket.objects).hasSize(BucketRefusals.MAX_KEYS + 3);
+    }
+
+    @Test
+    void markerIsWrittenSeldomAndWaitsForTheRateLimit() throws Exception {
+        AtomicLong nextWrite = new AtomicLong(System.nanoTime());
+        bucket.refusals = request -> {
+            if (request.method().equals("PUT")) {
+                if (System.nanoTime() - nextWrite.get() < 0) {
+                    return Optional.of(
+                            Response.error(429, "ServiceUnavailable", "Reduce your rate for the same object."));
+                }
+                nextWrite.set(System.nanoTime() + Duration.ofSeconds(1).toNanos());
+            }
+            return Optional.empty();
+        };
+        try (BucketMirror mirror = mirror()) {
+            BeginRound begin = BeginRound.newBuilder()
+                    .setSender(ReplicationState.newBuilder().setLineage(1))
+                    .setRound(ReplicationRound.newBuilder().setBaseId(1))
+                    .build();
+            ReplicationState session = mirror.begin(begin, key -> true);
+            mirror.passBatch(session, begin.getRound());
+            mirror.commit(session, begin.getRound());
+        }
+        assertThat(bucket.requests)
+                .filteredOn(request -> request.method().equals("PUT"))
+                .hasSize(2);
+    }
+}
