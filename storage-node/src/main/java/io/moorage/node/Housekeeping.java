@@ -10,10 +10,12 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.TimeScale;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ExpireLeases;
 import io.moorage.protocol.v1.VerifyState;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -29,6 +31,8 @@ import org.slf4j.LoggerFactory;
 final class Housekeeping implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
     private static final int EXPIRE_LIMIT = 100;
+    private static final long SLOW_ROUND_MS =
+            TimeScale.pause(Duration.ofSeconds(5)).toMillis();
 
     private interface Job {
         void run() throws Exception;
@@ -58,8 +62,8 @@ final class Housekeeping implements AutoCloseable {
         everyMillis(1000, "looking up the addresses of other nodes", raft::checkPeerAddresses);
         everyMillis(500, "asking for the keys of locked replicas", raft.encrypted()::maintain);
         everyMillis(1000, "downloading missing extents", this::repair);
-        everyMillis(5000, "freeing extents", this::freeExtents);
-        everyMillis(5000, "checking for superseded groups", raft::checkSupersession);
+        everyMillis(SLOW_ROUND_MS, "freeing extents", this::freeExtents);
+        everyMillis(SLOW_ROUND_MS, "checking for superseded groups", raft::checkSupersession);
         everyMillis(60_000, "closing idle checkpoints", checkpoints::closeIdle);
         // Proposed by each group's leader, and applied by all its members.
         everyMillis(200, "expiring leases", () -> forEachLedGroup(this::expireLeases));

@@ -44,6 +44,7 @@ import io.moorage.operator.keys.KeyTasks;
 import io.moorage.operator.tiering.ColdTierTasks;
 import io.moorage.operator.volume.DeletedVolumes;
 import io.moorage.protocol.BuildVersion;
+import io.moorage.protocol.TimeScale;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -97,7 +98,7 @@ import org.slf4j.LoggerFactory;
 public final class StorageClusterReconciler implements Reconciler<StorageCluster> {
     private static final Logger LOG = LoggerFactory.getLogger(StorageClusterReconciler.class);
     private static final Duration BUSY_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration IDLE_INTERVAL = TimeScale.pause(Duration.ofSeconds(10));
 
     /**
      * Where the operator runs.

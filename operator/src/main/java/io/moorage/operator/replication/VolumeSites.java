@@ -23,6 +23,7 @@ import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.TimeScale;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ReplicationState;
 import java.time.Duration;
@@ -39,8 +40,8 @@ public final class VolumeSites implements AutoCloseable {
     /** Most volumes that send to one site at the same time. Each site has its own threads, so that a dead one delays no other. */
     private static final int THREADS = 4;
 
-    private static final Duration SETTLED_INTERVAL = Duration.ofSeconds(5);
-    private static final Duration CHANGING_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration SETTLED_INTERVAL = TimeScale.pause(Duration.ofSeconds(5));
+    private static final Duration CHANGING_INTERVAL = TimeScale.pause(Duration.ofSeconds(2));
 
     private final Function<StorageCluster, MoorageClient> clients;
     private final RepositoryAccess secrets;

@@ -7,6 +7,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.placement.FormRewrite;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.TimeScale;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.ListVolumesRequest;
@@ -38,7 +39,7 @@ final class RewriteTask {
     /** After this time a run ends, so that the next one sees the present state of the cluster. */
     private static final Duration RUN_TIME = Duration.ofSeconds(20);
 
-    private static final Duration IDLE_TIME = Duration.ofSeconds(10);
+    private static final Duration IDLE_TIME = TimeScale.pause(Duration.ofSeconds(10));
 
     /** A second pass finds uploads that began before the change. What is left after that is probably unreadable. */
     private static final Duration THIRD_PASS_DELAY = Duration.ofMinutes(10);
