@@ -48,16 +48,18 @@ done
 manifest "$work/source" >"$work/before"
 say "storing $(wc -l <"$work/before") files, $(du -sh "$work/source" | cut -f1)"
 
+victim=$(leader)
 started=$SECONDS
-moorage put -r "$work/source" tour:tree --timeout 120 &
+"$home/moorage" put -r "$work/source" tour:tree --timeout 120 &
 put=$!
 
-# Wait until some files are stored, but not all.
-while kill -0 "$put" 2>/dev/null && [ "$(moorage ls -R tour:tree/ 2>/dev/null | wc -l)" -lt 20 ]; do :; done
-victim=$(leader)
+# Pause the upload when some files are stored, so that it cannot end before the kill.
+stored() { cat "$MOORAGE_DATA"/run/*-audit.log | grep -c '/files/tree/' || true; }
+while kill -0 "$put" 2>/dev/null && [ "$(stored)" -lt 10 ]; do sleep 0.05; done
+kill -STOP "$put" 2>/dev/null || { echo "the upload ended before the kill: it needs more files" >&2; exit 1; }
 say "kill -9 of $victim, which leads the volume's group"
-kill -0 "$put" 2>/dev/null || { echo "the upload ended before the kill: it needs more files" >&2; exit 1; }
-moorage node stop "$victim" --signal KILL
+moorage node stop "$victim" --signal KILL || { kill -KILL "$put"; exit 1; }
+kill -CONT "$put"
 wait "$put"
 say "everything is stored after $((SECONDS - started)) s; the new leader is $(leader)"
 

@@ -52,7 +52,7 @@ public final class S3Fixture implements BeforeAllCallback {
             AccessKey alice,
             AccessKey bob,
             AccessKey reader)
-            implements ExtensionContext.Store.CloseableResource {
+            implements AutoCloseable {
         @Override
         public void close() throws IOException {
             server.close();
@@ -66,10 +66,12 @@ public final class S3Fixture implements BeforeAllCallback {
 
     @Override
     public void beforeAll(ExtensionContext context) {
-        context.getRoot().getStore(ExtensionContext.Namespace.GLOBAL).getOrComputeIfAbsent(S3Fixture.class, ignored -> {
-            running = start();
-            return running;
-        });
+        // With several forks, each class is a run of its own. The session spans all runs of a fork.
+        context.getStore(ExtensionContext.StoreScope.LAUNCHER_SESSION, ExtensionContext.Namespace.GLOBAL)
+                .getOrComputeIfAbsent(S3Fixture.class, ignored -> {
+                    running = start();
+                    return running;
+                });
     }
 
     private static Running start() {

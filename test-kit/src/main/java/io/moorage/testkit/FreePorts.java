@@ -1,19 +1,24 @@
 package io.moorage.testkit;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Hands out free TCP ports from 11,000 to 31,999. That is below Linux's ephemeral range (from 32,768), so an outgoing
- * connection cannot take the port of a server that a test restarts. No port is handed out twice before the range is
- * used up. Thread-safe.
+ * connection cannot take the port of a server that a test restarts. Each JVM reserves a block of its own, so parallel
+ * forks and builds do not collide. No port is handed out twice before the block is used up. Thread-safe.
  */
 public final class FreePorts {
-    private static final int FIRST = 11_000;
-    private static final int END = 32_000;
+    private static final int BLOCK = 1500;
 
-    private static int next = ThreadLocalRandom.current().nextInt(FIRST, END);
+    /** Listens on the first port of the block until the JVM ends. */
+    private static final ServerSocket RESERVATION = reserveBlock();
+
+    private static final int FIRST = RESERVATION.getLocalPort() + 1;
+    private static final int END = RESERVATION.getLocalPort() + BLOCK;
+
+    private static int next = FIRST;
 
     private FreePorts() {}
 
@@ -25,6 +30,18 @@ public final class FreePorts {
     /** Returns the first of 100 free ports in a row: enough for `moorage up --port-base`. */
     public static int cluster() {
         return range(100);
+    }
+
+    private static ServerSocket reserveBlock() {
+        for (int first = 11_000; first + BLOCK <= 32_000; first += BLOCK) {
+            try {
+                return new ServerSocket(first, 1, InetAddress.getLoopbackAddress());
+            } catch (IOException e) {
+                // Another JVM has this block.
+            }
+        }
+        throw new IllegalStateException(
+                "all blocks of ports from 11,000 to 31,999 are reserved; run fewer tests at once");
     }
 
     private static synchronized int range(int count) {
