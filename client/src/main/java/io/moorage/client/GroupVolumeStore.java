@@ -331,9 +331,9 @@ record GroupVolumeStore(
     }
 
     @Override
-    public EntryChange makeDirectory(String key, Precondition precondition, CallOptions call) {
-        MakeDirectory.Builder make = MakeDirectory.newBuilder().setKey(key).setPrecondition(precondition);
-        return change(Command.newBuilder().setMakeDirectory(make), call);
+    public EntryChange makeDirectory(
+            String key, List<MetadataItem> metadata, Precondition precondition, CallOptions call) {
+        return putDirectory(new DirectoryOptions(key, "", metadata, List.of(), precondition), call);
     }
 
     @Override

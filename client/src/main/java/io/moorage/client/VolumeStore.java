@@ -92,7 +92,12 @@ public interface VolumeStore {
             List<MetadataItem> metadata,
             CallOptions call);
 
-    EntryChange makeDirectory(String key, Precondition precondition, CallOptions call);
+    default EntryChange makeDirectory(String key, Precondition precondition, CallOptions call) {
+        return makeDirectory(key, List.of(), precondition, call);
+    }
+
+    /** Creates a directory, or replaces its metadata. */
+    EntryChange makeDirectory(String key, List<MetadataItem> metadata, Precondition precondition, CallOptions call);
 
     EntryChange removeDirectory(String key, Precondition precondition, CallOptions call);
 

@@ -59,7 +59,10 @@ public final class FileWrites {
                 throw Problem.invalid(
                         "'" + path.key() + "' names a directory, which has no content; leave the '/' out");
             }
-            answer(exchange, path, store.makeDirectory(path.key(), condition, exchange.callOptions()));
+            answer(
+                    exchange,
+                    path,
+                    store.makeDirectory(path.key(), metadata(context), condition, exchange.callOptions()));
             return;
         }
         Digests digests = Digests.ofUpload(context);

@@ -134,8 +134,9 @@ final class AuthorizedStore implements VolumeStore {
     }
 
     @Override
-    public EntryChange makeDirectory(String key, Precondition precondition, CallOptions call) {
-        return allowed(Permission.WRITE, key).makeDirectory(key, precondition, call);
+    public EntryChange makeDirectory(
+            String key, List<MetadataItem> metadata, Precondition precondition, CallOptions call) {
+        return allowed(Permission.WRITE, key).makeDirectory(key, metadata, precondition, call);
     }
 
     @Override

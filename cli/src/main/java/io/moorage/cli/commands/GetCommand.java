@@ -61,11 +61,12 @@ public final class GetCommand extends CliCommand {
                         new Transfers(options.jobs, line -> progress.printBetween(() -> session.warn(line)))) {
             Download download = new Download(api, progress, options.verify);
             if (options.recursive && new RemoteFiles(api).requireDirectoryOrFile(from)) {
-                download.toDirectory(from, intoTarget ? to.resolve(from.name()) : to, transfers, options.skipExisting);
+                download.toDirectory(
+                        from, intoTarget ? Download.inDirectory(to, from) : to, transfers, options.skipExisting);
             } else {
                 RemoteFiles.Entry entry = download.find(from);
                 progress.expect(entry.size());
-                download.toFile(from, entry, intoTarget || Files.isDirectory(to) ? to.resolve(from.name()) : to);
+                download.toFile(from, entry, intoTarget || Files.isDirectory(to) ? Download.inDirectory(to, from) : to);
                 transfers.addDone(entry.size());
             }
             Duration elapsed = progress.elapsed();

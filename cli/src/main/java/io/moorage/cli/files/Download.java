@@ -13,29 +13,19 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.UnaryOperator;
 
 /**
  * Fetches files and directory trees. After a broken connection a download continues at the next byte, with the same
  * version of the file or not at all. Thread-safe.
  */
 public final class Download {
-    /** Unfinished files, which are deleted when the program ends. */
-    private static final Set<Path> PARTS = ConcurrentHashMap.newKeySet();
-
-    static {
-        Runtime.getRuntime()
-                .addShutdownHook(new Thread(() -> PARTS.forEach(Download::deletePart), "delete unfinished downloads"));
-    }
-
     private final ApiClient api;
     private final RemoteFiles remote;
     private final Progress progress;
@@ -64,27 +54,25 @@ public final class Download {
     /** Fetches everything in a directory. Failures of single files are recorded in the {@link Transfers}. */
     public void toDirectory(RemotePath source, Path target, Transfers transfers, boolean skipExisting)
             throws IOException {
-        Path root = target.toAbsolutePath().normalize();
-        Files.createDirectories(root);
-        RemotePath directory = source.directory();
-        remote.forEach(directory, true, json -> {
-            RemoteFiles.Entry entry = RemoteFiles.Entry.of(json);
-            RemotePath path = directory.withKey(entry.key());
-            String relative = entry.key().substring(directory.key().length());
-            progress.expect(entry.size());
-            transfers.submit(
-                    path.toString(), () -> fetch(path, entry, localPath(root, relative), transfers, skipExisting));
-        });
-        transfers.awaitAll();
+        try (LocalTree tree = new LocalTree(source, target, transfers, UnaryOperator.identity())) {
+            remote.forEach(source.directory(), true, json -> {
+                RemoteFiles.Entry entry = RemoteFiles.Entry.of(json);
+                tree.place(entry).ifPresent(file -> {
+                    progress.expect(entry.size());
+                    transfers.submit(
+                            tree.show(entry.key()),
+                            () -> fetch(source.withKey(entry.key()), entry, file, transfers, skipExisting));
+                });
+            });
+            tree.finish();
+        }
     }
 
     private void fetch(RemotePath path, RemoteFiles.Entry entry, Path target, Transfers transfers, boolean skipExisting)
             throws IOException {
-        if (entry.isDirectory()) {
-            Files.createDirectories(target);
-            return;
-        }
-        if (skipExisting && Files.isRegularFile(target) && LocalFile.hasContentOf(target, entry, verify)) {
+        if (skipExisting
+                && Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS)
+                && LocalFile.hasContentOf(target, entry, verify)) {
             progress.expect(-entry.size());
             transfers.addSkipped();
             return;
@@ -103,17 +91,13 @@ public final class Download {
         }
     }
 
-    /** Resolves a key, and refuses one that would leave the target directory, such as "../a". */
-    private static Path localPath(Path root, String relative) {
-        try {
-            Path path = root.resolve(relative).normalize();
-            if (path.startsWith(root)) {
-                return path;
-            }
-        } catch (InvalidPathException e) {
-            // Reported below.
+    /** Returns the path in a directory that has the name of the source. @throws Failure for a name such as ".." */
+    public static Path inDirectory(Path directory, RemotePath source) {
+        if (!LocalTree.isFileName(source.name(), directory)) {
+            throw Failure.usage("no file on this machine can be named '" + source.name() + "'; write a new name for "
+                    + source + " as the target");
         }
-        throw Failure.of(ExitCode.FAILED, "this name cannot be used for a file on this machine");
+        return directory.resolve(source.name());
     }
 
     /** Fetches a file into a temporary one, which then replaces the target in a single step. */
@@ -122,10 +106,10 @@ public final class Download {
         if (Files.isDirectory(absolute)) {
             throw new FileAlreadyExistsException(target.toString(), null, "there is a directory of this name");
         }
-        Files.createDirectories(absolute.getParent());
-        Path part = absolute.resolveSibling(
-                ".moorage-" + Long.toHexString(ThreadLocalRandom.current().nextLong()) + ".part");
-        PARTS.add(part);
+        if (!Files.isDirectory(absolute.getParent())) {
+            Files.createDirectories(absolute.getParent());
+        }
+        Path part = TemporaryFiles.reserveIn(absolute.getParent());
         try {
             try (FileChannel out = FileChannel.open(part, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
                 copy(source, entry, bytes -> {
@@ -134,21 +118,12 @@ public final class Download {
                     }
                 });
             }
-            LocalFile.restore(part, entry.metadata());
+            LocalFile.restore(part, entry.metadata(), false);
             Files.move(part, absolute, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
         } finally {
-            deletePart(part);
-            PARTS.remove(part);
+            TemporaryFiles.delete(part);
         }
         progress.fileDone();
-    }
-
-    private static void deletePart(Path part) {
-        try {
-            Files.deleteIfExists(part);
-        } catch (IOException e) {
-            // The name, .moorage-….part, tells the user what it is.
-        }
     }
 
     /** Writes a file's content to a stream. */

@@ -15,7 +15,6 @@ import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -68,10 +67,7 @@ public final class FileUpload {
 
     /** @return empty if the file changed and nothing was stored */
     private Optional<JsonNode> send(Path source, LocalFile before, RemotePath target) throws IOException {
-        ApiRequest request = ApiRequest.of("PUT", target.url());
-        for (Map.Entry<String, String> item : before.metadata().entrySet()) {
-            request = request.header("X-Moorage-Meta-" + item.getKey(), item.getValue());
-        }
+        ApiRequest request = before.describeIn(ApiRequest.of("PUT", target.url()));
         String type = Files.probeContentType(source);
         if (type != null) {
             request = request.header("Content-Type", type);

@@ -1,19 +1,20 @@
 package io.moorage.cli.files;
 
+import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.Hashes;
+import io.moorage.protocol.PosixMetadata;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
-import java.nio.file.attribute.PosixFilePermission;
 import java.security.MessageDigest;
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.EnumSet;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 
 /**
@@ -23,40 +24,39 @@ import java.util.TreeMap;
  * @param mode permission bits; -1 if the file system has none
  */
 record LocalFile(long size, Instant mtime, int mode) {
-    /** Metadata key of the modification time: RFC 3339 with nanoseconds. */
-    private static final String MTIME = "mtime";
-    /** Metadata key of the permissions: octal with a leading 0. */
-    private static final String MODE = "mode";
+    /** Unlike the POSIX view, this attribute has the setuid, setgid and sticky bits. */
+    private static final String UNIX_MODE = "unix:mode";
 
+    private static final int FILE_BITS = 0777;
+    private static final int DIRECTORY_BITS = 07777;
+    private static final int OWNER_BITS = 0700;
     private static final int BUFFER_BYTES = 256 * 1024;
-    /** From bit 0 on. */
-    private static final PosixFilePermission[] PERMISSION_BITS = {
-        PosixFilePermission.OTHERS_EXECUTE, PosixFilePermission.OTHERS_WRITE, PosixFilePermission.OTHERS_READ,
-        PosixFilePermission.GROUP_EXECUTE, PosixFilePermission.GROUP_WRITE, PosixFilePermission.GROUP_READ,
-        PosixFilePermission.OWNER_EXECUTE, PosixFilePermission.OWNER_WRITE, PosixFilePermission.OWNER_READ
-    };
 
     static LocalFile of(Path path) throws IOException {
-        int mode = -1;
-        if (hasPermissions(path)) {
-            mode = 0;
-            Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(path);
-            for (int bit = 0; bit < PERMISSION_BITS.length; bit++) {
-                mode |= permissions.contains(PERMISSION_BITS[bit]) ? 1 << bit : 0;
-            }
-        }
-        return new LocalFile(Files.size(path), Files.getLastModifiedTime(path).toInstant(), mode);
+        BasicFileAttributes attributes = Files.readAttributes(path, BasicFileAttributes.class);
+        int bits = attributes.isDirectory() ? DIRECTORY_BITS : FILE_BITS;
+        int mode = hasPermissions(path) ? (int) Files.getAttribute(path, UNIX_MODE) & bits : -1;
+        return new LocalFile(attributes.size(), attributes.lastModifiedTime().toInstant(), mode);
     }
 
-    private static boolean hasPermissions(Path path) throws IOException {
-        return Files.getFileStore(path).supportsFileAttributeView("posix");
+    private static boolean hasPermissions(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("unix");
+    }
+
+    /** Adds the time and permissions to a PUT. */
+    ApiRequest describeIn(ApiRequest put) {
+        ApiRequest request = put;
+        for (Map.Entry<String, String> item : metadata().entrySet()) {
+            request = request.header("X-Moorage-Meta-" + item.getKey(), item.getValue());
+        }
+        return request;
     }
 
     Map<String, String> metadata() {
         Map<String, String> metadata = new TreeMap<>();
-        metadata.put(MTIME, mtime.toString());
+        metadata.put(PosixMetadata.MTIME, mtime.toString());
         if (mode >= 0) {
-            metadata.put(MODE, "0" + Integer.toOctalString(mode));
+            metadata.put(PosixMetadata.MODE, "0" + Integer.toOctalString(mode));
         }
         return metadata;
     }
@@ -71,35 +71,36 @@ record LocalFile(long size, Instant mtime, int mode) {
         LocalFile file = of(path);
         return !entry.isDirectory()
                 && entry.size() == file.size
-                && file.mtime.toString().equals(entry.metadata().get(MTIME))
+                && file.mtime.toString().equals(entry.metadata().get(PosixMetadata.MTIME))
                 && (!compareDigest
                         || entry.sha256().isEmpty()
                         || MessageDigest.isEqual(entry.sha256().get(), sha256(path)));
     }
 
-    /**
-     * Sets the time and permissions that an entry's metadata contain. Values in another format belong to other
-     * programs, and are ignored.
-     */
-    static void restore(Path path, Map<String, String> metadata) throws IOException {
-        String mode = metadata.getOrDefault(MODE, "");
-        if (mode.matches("0[0-7]{1,3}") && hasPermissions(path)) {
-            int bits = Integer.parseInt(mode, 8);
-            Set<PosixFilePermission> permissions = EnumSet.noneOf(PosixFilePermission.class);
-            for (int bit = 0; bit < PERMISSION_BITS.length; bit++) {
-                if ((bits & 1 << bit) != 0) {
-                    permissions.add(PERMISSION_BITS[bit]);
-                }
-            }
-            Files.setPosixFilePermissions(path, permissions);
+    /** Sets the time and permissions that an entry's metadata contain. */
+    static void restore(Path path, Map<String, String> metadata, boolean isDirectory) throws IOException {
+        // The time comes first: Java opens the file to set it, which the mode may forbid.
+        Optional<Instant> mtime = PosixMetadata.mtime(metadata);
+        if (mtime.isPresent()) {
+            Files.setLastModifiedTime(path, FileTime.from(mtime.get()));
         }
-        try {
-            String mtime = metadata.get(MTIME);
-            if (mtime != null) {
-                Files.setLastModifiedTime(path, FileTime.from(Instant.parse(mtime)));
-            }
-        } catch (DateTimeException e) {
-            // Written by another program.
+        setMode(path, PosixMetadata.mode(metadata, isDirectory), 0);
+    }
+
+    /** Gives a directory the mode in an entry's metadata, but lets its owner write into it until {@link #restore}. */
+    static void unlock(Path directory, Map<String, String> metadata) throws IOException {
+        setMode(directory, PosixMetadata.mode(metadata, true), OWNER_BITS);
+    }
+
+    /** Whether a directory has the mode in an entry's metadata, locked or not. */
+    static boolean hasModeOf(Path directory, Map<String, String> metadata) throws IOException {
+        OptionalInt mode = PosixMetadata.mode(metadata, true);
+        return mode.isPresent() && (mode.getAsInt() | OWNER_BITS) == (of(directory).mode | OWNER_BITS);
+    }
+
+    private static void setMode(Path path, OptionalInt mode, int addedBits) throws IOException {
+        if (mode.isPresent() && hasPermissions(path)) {
+            Files.setAttribute(path, UNIX_MODE, mode.getAsInt() | addedBits);
         }
     }
 

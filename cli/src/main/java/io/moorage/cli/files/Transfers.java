@@ -4,9 +4,8 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.FileSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -102,12 +101,8 @@ public final class Transfers implements AutoCloseable {
             return;
         } catch (Failure e) {
             failure = e;
-        } catch (IOException e) {
-            failure = Failure.of(ExitCode.FAILED, describe(e), e);
-        } catch (UncheckedIOException e) {
-            failure = Failure.of(ExitCode.FAILED, describe(e.getCause()), e);
-        } catch (RuntimeException e) {
-            failure = Failure.of(ExitCode.FAILED, e.toString(), e);
+        } catch (IOException | RuntimeException e) {
+            failure = Failure.of(ExitCode.FAILED, Reasons.of(e), e);
         }
         if (failure.exitCode() == ExitCode.UNAVAILABLE
                 || failure.exitCode() == ExitCode.NO_SPACE
@@ -116,15 +111,6 @@ public final class Transfers implements AutoCloseable {
         } else {
             addFailure(path, failure);
         }
-    }
-
-    private static String describe(IOException e) {
-        if (e instanceof FileSystemException file) {
-            String reason = file.getReason();
-            String kind = e.getClass().getSimpleName().replaceAll("Exception$", "");
-            return (reason == null ? kind : reason) + ": " + file.getFile();
-        }
-        return e.getMessage() == null ? e.toString() : e.getMessage();
     }
 
     /** Records a file that was transferred. */
@@ -144,7 +130,8 @@ public final class Transfers implements AutoCloseable {
         warn.accept(path + " " + reason + " and is left out");
     }
 
-    private synchronized void addFailure(String path, Failure failure) {
+    /** Records a file that was not transferred. */
+    synchronized void addFailure(String path, Failure failure) {
         failed++;
         exitCode = exitCode == ExitCode.DONE || exitCode == failure.exitCode() ? failure.exitCode() : ExitCode.FAILED;
         if (failures.size() < MAX_FAILURES_IN_JSON) {

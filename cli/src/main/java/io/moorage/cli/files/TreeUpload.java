@@ -12,15 +12,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
 
 /**
- * Stores a directory tree. Volumes have no directories of their own, only keys: a directory entry is created only for a
- * directory that is empty.
+ * Stores a directory tree. Each directory gets an entry with its mode and time, except the top of a volume, which has no key.
  */
 public final class TreeUpload {
     private final ApiClient api;
@@ -71,8 +68,6 @@ public final class TreeUpload {
     private final class UploadVisitor extends SimpleFileVisitor<Path> {
         private final Path root;
         private final RemotePath target;
-        /** One element for each directory from the present one up to the root: whether something in it is stored. */
-        private final Deque<boolean[]> hasEntries = new ArrayDeque<>();
 
         UploadVisitor(Path root, RemotePath target) {
             this.root = root;
@@ -80,15 +75,8 @@ public final class TreeUpload {
         }
 
         @Override
-        public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
-            hasEntries.push(new boolean[1]);
-            return FileVisitResult.CONTINUE;
-        }
-
-        @Override
         public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
             if (attributes.isRegularFile()) {
-                hasEntries.peek()[0] = true;
                 transfers.submit(file.toString(), () -> store(file, remotePath(file)));
             } else if (attributes.isSymbolicLink()) {
                 transfers.addLeftOut(
@@ -125,16 +113,12 @@ public final class TreeUpload {
             if (e != null) {
                 visitFileFailed(directory, e);
             }
-            boolean exists = hasEntries.pop()[0];
-            boolean isRoot = hasEntries.isEmpty();
-            if (!exists && !(isRoot && target.isVolume())) {
+            boolean isRoot = directory.equals(root);
+            if (!(isRoot && target.isVolume())) {
                 transfers.submit(directory.toString(), () -> {
                     RemotePath path = isRoot ? target : remotePath(directory).directory();
-                    api.send(ApiRequest.of("PUT", path.url()));
+                    api.send(LocalFile.of(directory).describeIn(ApiRequest.of("PUT", path.url())));
                 });
-            }
-            if (!isRoot) {
-                hasEntries.peek()[0] = true;
             }
             return FileVisitResult.CONTINUE;
         }
