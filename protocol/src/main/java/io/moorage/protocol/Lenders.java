@@ -24,6 +24,13 @@ public final class Lenders {
                 .toList();
     }
 
+    /** Returns the volumes and tombstones that borrow from a volume, or may do so, oldest first. */
+    public List<Volume> borrowersOf(long id) {
+        return byId.values().stream()
+                .filter(borrower -> of(borrower).anyMatch(lender -> lender.getId() == id))
+                .toList();
+    }
+
     /** Returns all volumes, with {@code borrower_replicas} and {@code lender_groups} set. */
     public List<Volume> describeAll() {
         Map<Long, Integer> replicas = new HashMap<>();

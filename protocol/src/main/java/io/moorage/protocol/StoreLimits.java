@@ -16,6 +16,9 @@ public final class StoreLimits {
     /** The first store format in which a volume can migrate to another group. */
     public static final int MIGRATION_FORMAT = 8;
 
+    /** The first store format in which a volume can replace an extent that it has borrowed by a copy of its own. */
+    public static final int SEPARATION_FORMAT = 10;
+
     /** Fits a bucket name and an S3 key of 1024 bytes, and the longer keys of uploads under way. */
     public static final int MAX_KEY_BYTES = 1280;
 

@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.placement.VolumeMigration;
 import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.VersioningState;
+import io.moorage.protocol.v1.Volume;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -74,6 +76,35 @@ class FormatUpgradeTest {
             cluster.restart(0, Map.of(MAX_FORMAT, "" + GroupStore.NEWEST_FORMAT));
             awaitNewestFormat(cluster, 1);
             cluster.check();
+        }
+    }
+
+    @Test
+    void volumesThatShareDataSinceFormat9MigrateWithTheirOwnCopy() throws Exception {
+        FormerRelease.unpack(FormerClones.RESOURCE, directory);
+        try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of(MAX_FORMAT, "9"))) {
+            FormerClones clones = new FormerClones(cluster);
+            clones.check();
+            assertThat(formats(cluster)).containsExactly(9);
+            cluster.restart(0, Map.of(MAX_FORMAT, "" + GroupStore.NEWEST_FORMAT));
+            awaitNewestFormat(cluster, 1);
+            clones.offloadSome();
+
+            clones.migrate("orphan");
+            await().atMost(Duration.ofSeconds(30))
+                    .untilAsserted(() -> assertThat(clones.volumes()).noneMatch(Volume::hasTombstone));
+            clones.check();
+
+            clones.migrate("source");
+            assertThat(clones.volume("clone").getUsage().getExtents()).isEqualTo(3);
+            assertThat(clones.volume("grandchild").getUsage().getExtents())
+                    .as("it borrows the copies of the clone")
+                    .isZero();
+            clones.check();
+
+            clones.migrate("grandchild");
+            assertThat(clones.volumes()).noneMatch(VolumeMigration::sharesData);
+            clones.check();
         }
     }
 

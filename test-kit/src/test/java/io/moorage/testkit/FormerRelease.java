@@ -145,7 +145,7 @@ final class FormerRelease implements AutoCloseable {
         }
     }
 
-    private GroupId createGroup() {
+    GroupId createGroup() {
         GroupId group = GroupId.random();
         List<NodeReport> reports = client.admin().describe(Duration.ofSeconds(10));
         List<Member> members = reports.stream()
@@ -226,7 +226,7 @@ final class FormerRelease implements AutoCloseable {
     }
 
     /** Returns numbered lines, which take little space in the resources. */
-    private static byte[] content(String key, int size) {
+    static byte[] content(String key, int size) {
         StringBuilder text = new StringBuilder();
         for (int line = 0; text.length() < size; line++) {
             text.append(key).append(' ').append(line % 997).append('\n');
@@ -257,7 +257,7 @@ final class FormerRelease implements AutoCloseable {
         }
     }
 
-    private static void pack(Path directory, Path target) throws IOException {
+    static void pack(Path directory, Path target) throws IOException {
         try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(target));
                 var paths = Files.walk(directory)) {
             zip.setLevel(Deflater.BEST_COMPRESSION);
@@ -273,9 +273,10 @@ final class FormerRelease implements AutoCloseable {
         }
     }
 
-    /** RocksDB's log of events is large, and not needed. */
+    /** RocksDB's log of events and its native library are large, and not needed. */
     private static boolean isPacked(Path path) {
-        return !path.getFileName().toString().startsWith("LOG");
+        String name = path.getFileName().toString();
+        return !name.startsWith("LOG") && !name.startsWith("librocksdbjni");
     }
 
     /**

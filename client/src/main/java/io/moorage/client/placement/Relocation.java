@@ -16,7 +16,6 @@ import io.moorage.protocol.v1.HoldExtents;
 import io.moorage.protocol.v1.ListExtentsResponse;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.MoveExtents;
-import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.ReleaseExtents;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
@@ -41,8 +40,8 @@ import java.util.function.LongSupplier;
  * Thread-safe.
  */
 public final class Relocation {
-    private static final int MAX_BATCH_EXTENTS = 64;
-    private static final long MAX_BATCH_BYTES = 64L << 20;
+    static final int MAX_BATCH_EXTENTS = 64;
+    static final long MAX_BATCH_BYTES = 64L << 20;
     private static final int PAGE = 1000;
 
     private final ExtentCalls extents;
@@ -97,6 +96,27 @@ public final class Relocation {
             throws InterruptedException {
         if (mayMove()) {
             new VolumeMove(cluster, home.id(), volume, home, home).run(maxBytes);
+        }
+    }
+
+    /** Gives a volume its own copies of borrowed extents, in the group that stores them. */
+    void copyBorrowed(
+            ClusterSnapshot cluster,
+            GroupId home,
+            Volume borrower,
+            GroupSnapshot place,
+            List<StoredExtent> batch,
+            long listedAtMs)
+            throws InterruptedException {
+        new VolumeMove(cluster, home, borrower, place, place).copyAndSwap(batch, listedAtMs);
+    }
+
+    /** Counts bytes that were moved since a {@link System#nanoTime}, and waits until the rate allows more. */
+    void pace(long bytes, long startNanos) throws InterruptedException {
+        onMoved.accept(bytes);
+        long rate = bytesPerSecond.getAsLong();
+        if (rate > 0) {
+            TimeUnit.NANOSECONDS.sleep((long) (bytes * 1e9 / rate) - (System.nanoTime() - startNanos));
         }
     }
 
@@ -198,13 +218,11 @@ public final class Relocation {
                 source.addExtents(
                         each.hasPlace()
                                 ? each.getPlace()
-                                : extent.toBuilder().setOwnerId(volume.getId()).build());
-                move.addExtents(MovedExtent.newBuilder()
-                        .setExtent(ExtentCalls.id(extent))
-                        .setFrom(each.getPlace())
-                        .setTo(ExtentCalls.id(copy.build()).toBuilder()
-                                .setGroupId(to.id().toBytes())
-                                .setOwnerId(volume.getOwnerId())));
+                                : extent.toBuilder()
+                                        .setOwnerId(each.hasLenderId() ? each.getLenderId() : volume.getId())
+                                        .build());
+                move.addExtents(ExtentCalls.moved(
+                        volume, each, copy.setGroupId(to.id().toBytes()).build()));
                 bytes += extent.getStoredLength();
             }
             List<Extent> copies = hold.getExtentsList();
@@ -231,11 +249,7 @@ public final class Relocation {
                 }
                 throw e;
             }
-            onMoved.accept(bytes);
-            long rate = bytesPerSecond.getAsLong();
-            if (rate > 0) {
-                TimeUnit.NANOSECONDS.sleep((long) (bytes * 1e9 / rate) - (System.nanoTime() - start));
-            }
+            pace(bytes, start);
             return bytes;
         }
 

@@ -21,6 +21,7 @@ import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.Volume;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -29,7 +30,7 @@ import java.util.function.Predicate;
  *
  * <pre>
  *   1. the source begins a journal of the records that change                           {@link #copy}
- *   2. records and journal are copied; extents get a place that names their group
+ *   2. records and journal are copied; loans end; extents get a place that names their group
  *   3. the source seals the volume, and the target gets the rest and serves it          requests wait for this step only
  *   4. the source deletes its records, and data groups learn the new home               {@link #finish}
  *   5. the source's replicas rewrite their files, one after the other                   {@link #purgeNext}
@@ -56,7 +57,7 @@ public final class VolumeMigration {
         this.source = source;
     }
 
-    /** Whether a volume cannot migrate, because it lends or borrows extents. */
+    /** Whether a volume lends or borrows extents, or is about to. A {@link VolumeSeparation} ends that before the hand-over. */
     public static boolean sharesData(Volume volume) {
         return volume.getLentExtents() > 0
                 || volume.getBorrowedExtents() > 0
@@ -86,8 +87,8 @@ public final class VolumeMigration {
         return list(target).getImported();
     }
 
-    private Volume refresh(Volume volume) {
-        return list(source.id()).getVolumesList().stream()
+    private static Volume find(List<Volume> volumes, Volume volume) {
+        return volumes.stream()
                 .filter(each -> each.getId() == volume.getId())
                 .findFirst()
                 .orElse(volume);
@@ -104,10 +105,17 @@ public final class VolumeMigration {
             throws InterruptedException {
         long end = System.nanoTime() + TURN.toNanos();
         if (!volume.hasMigration()) {
+            // Each record that an unfinished clone gets would pass through the journal.
+            if (VolumeSeparation.isUnfinishedClone(volume) || VolumeSeparation.needsUpgrade(source, volume)) {
+                return false;
+            }
             emigrate(volume.getId(), Emigrate.newBuilder().setStart(target.id().toBytes()));
         }
         boolean isSealed = volume.getMigration().getSealed();
         Relocation relocation = new Relocation(client.extents(), client.calls(), () -> bytesPerSecond, bytes -> {});
+        VolumeSeparation separation = new VolumeSeparation(client, cluster, source, relocation);
+        // The seal then waits for the next turn, whose snapshot shows that all members of the source know the copies.
+        boolean hasEndedLoans = false;
         ListVolumesResponse arrived = list(target.id());
         Optional<ImportProgress> progress = Optional.of(arrived.getImporting()).filter(any -> arrived.hasImporting());
         while (isSealed || System.nanoTime() - end < 0) {
@@ -125,10 +133,17 @@ public final class VolumeMigration {
             }
             emigrate(volume.getId(), Emigrate.newBuilder().setTrim(progress.get()));
             if (page.getCaughtUp()) {
-                Volume present = refresh(volume);
-                if (extentsAtHome(present) > 0 && bytesPerSecond > 0) {
+                List<Volume> volumes = list(source.id()).getVolumesList();
+                Volume present = find(volumes, volume);
+                if (sharesData(present)
+                        || VolumeSeparation.unfinishedClone(present, volumes).isPresent()) {
+                    if (bytesPerSecond == 0 || !separation.step(present, volumes)) {
+                        return false;
+                    }
+                    hasEndedLoans = true;
+                } else if (extentsAtHome(present) > 0 && bytesPerSecond > 0) {
                     relocation.holdInPlace(cluster, source, present, EXTENT_BATCH_BYTES);
-                } else if (extentsAtHome(present) == 0 && mayHandOver && maySeal(volume, target)) {
+                } else if (extentsAtHome(present) == 0 && mayHandOver && !hasEndedLoans && maySeal(volume, target)) {
                     emigrate(volume.getId(), Emigrate.newBuilder().setSeal(true));
                     isSealed = true;
                 } else {

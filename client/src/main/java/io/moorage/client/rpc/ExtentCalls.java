@@ -20,9 +20,11 @@ import io.moorage.protocol.v1.ListExtentsResponse;
 import io.moorage.protocol.v1.ListOwnersRequest;
 import io.moorage.protocol.v1.ListReleasesRequest;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.PendingRelease;
 import io.moorage.protocol.v1.PlanTiersRequest;
 import io.moorage.protocol.v1.PlanTiersResponse;
+import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
 import java.time.Duration;
 import java.util.List;
@@ -69,6 +71,18 @@ public final class ExtentCalls {
             request.setAfter(after);
         }
         return onLeader(group, stub -> stub.listExtents(request.build()));
+    }
+
+    /** Lists a page of the extents that a volume has borrowed. Needs store format 10. @param after the default instance: the first page */
+    public ListExtentsResponse listBorrowed(GroupId group, long volume, Extent after, int limit) {
+        ListExtentsRequest request = ListExtentsRequest.newBuilder()
+                .setGroupId(group.toBytes())
+                .setVolumeId(volume)
+                .setBorrowed(true)
+                .setAfter(after)
+                .setLimit(limit)
+                .build();
+        return onLeader(group, stub -> stub.listExtents(request));
     }
 
     /** Lists extents that are in the wrong tier, from the group's leader. */
@@ -158,6 +172,15 @@ public final class ExtentCalls {
                 .setIdHigh(extent.getIdHigh())
                 .setIdLow(extent.getIdLow())
                 .build();
+    }
+
+    /** Describes the replacement of a listed extent by a copy that a volume owns. @param copy group_id and id */
+    public static MovedExtent moved(Volume volume, StoredExtent extent, Extent copy) {
+        MovedExtent.Builder moved = MovedExtent.newBuilder()
+                .setExtent(id(extent.getExtent()))
+                .setFrom(extent.getPlace())
+                .setTo(id(copy).toBuilder().setGroupId(copy.getGroupId()).setOwnerId(volume.getOwnerId()));
+        return (extent.hasLenderId() ? moved.setLenderId(extent.getLenderId()) : moved).build();
     }
 
     /** Describes a volume to data groups. */

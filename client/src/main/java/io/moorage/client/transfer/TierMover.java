@@ -48,7 +48,7 @@ public final class TierMover {
     }
 
     /**
-     * Moves an extent from the storage nodes to a cold store.
+     * Moves an extent from the storage nodes to a cold store. A borrowed extent may be in a cold store already: the volume gets its own copy.
      *
      * @param listedAtMs clock of the node that listed the extent
      * @throws IOException if the cold store fails
@@ -143,12 +143,7 @@ public final class TierMover {
 
     /** Returns the command that replaces an extent's place by a copy, if the extent is still there. @param copy group_id and id */
     public static Command swap(Volume volume, StoredExtent extent, Extent copy, long listedAtMs) {
-        MovedExtent.Builder moved = MovedExtent.newBuilder()
-                .setExtent(ExtentCalls.id(extent.getExtent()))
-                .setFrom(extent.getPlace())
-                .setTo(ExtentCalls.id(copy).toBuilder()
-                        .setGroupId(copy.getGroupId())
-                        .setOwnerId(volume.getOwnerId()));
+        MovedExtent moved = ExtentCalls.moved(volume, extent, copy);
         return Command.newBuilder()
                 .setVolumeId(volume.getId())
                 .setMoveExtents(MoveExtents.newBuilder().addExtents(moved).setListedAtMs(listedAtMs))

@@ -175,13 +175,11 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
             }
             Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
             try (Replica.Reading reading = replica.read(request.getMinVersion(), deadline)) {
-                return reading.view()
-                        .extents(
-                                request.getVolumeId(),
-                                request.hasAfter() ? request.getAfter() : null,
-                                request.getLimit())
-                        .setNowMs(clock.millis())
-                        .build();
+                Extent after = request.hasAfter() ? request.getAfter() : null;
+                ListExtentsResponse.Builder page = request.getBorrowed()
+                        ? reading.view().borrowedExtents(request.getVolumeId(), after, request.getLimit())
+                        : reading.view().extents(request.getVolumeId(), after, request.getLimit());
+                return page.setNowMs(clock.millis()).build();
             }
         });
     }

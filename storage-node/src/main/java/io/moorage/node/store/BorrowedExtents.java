@@ -19,6 +19,8 @@ import java.util.List;
  *
  * <p>A deleted lender remains as one of the {@link Tombstones}. The records of a deleted borrower stay behind, because there may be
  * millions, and {@link #giveBack} removes them in portions.
+ *
+ * <p>A volume must neither borrow nor lend when it leaves the group ({@link Emigration}). {@link #endWithCopy} ends its loans one by one.
  */
 final class BorrowedExtents {
     private final ApplyContext context;
@@ -33,6 +35,14 @@ final class BorrowedExtents {
 
         byte[] toBytes() {
             return ByteBuffer.allocate(12).putInt(references).putLong(lender).array();
+        }
+
+        /** Returns the lender's record of the extent. */
+        ExtentRecord record(KeyValueReader reader, Extent extent) {
+            byte[] value = reader.get(Family.REFS, Keys.extent(lender, extent.getIdHigh(), extent.getIdLow()));
+            Invariant.check(
+                    value != null, "borrowed extent %016x%016x has no record", extent.getIdHigh(), extent.getIdLow());
+            return ExtentRecord.parse(value);
         }
     }
 
@@ -49,11 +59,16 @@ final class BorrowedExtents {
         }
         Loan present = find(context.transaction, from.id, extent);
         VolumeState lender = present == null ? from : context.volumes.requireAny(present.lender());
+        lend(lender, borrower, extent, 1);
+    }
+
+    /** @param count references of the borrower */
+    private void lend(VolumeState lender, VolumeState borrower, Extent extent, int count) {
         references.add(lender, extent);
         lender.lentExtents++;
         lender.dirty |= context.format() >= 6;
         count(borrower, lender.id, extent, 1);
-        put(borrower, extent, new Loan(1, lender.id));
+        put(borrower, extent, new Loan(count, lender.id));
     }
 
     /** @param change 1 for a new loan, -1 for one that ends */
@@ -96,11 +111,33 @@ final class BorrowedExtents {
         if (loan.references() > 1) {
             put(borrower, extent, new Loan(loan.references() - 1, loan.lender()));
         } else {
-            context.transaction.delete(Family.REFS, key(borrower.id, extent));
-            count(borrower, loan.lender(), extent, -1);
-            giveBack(loan, extent);
+            end(borrower, loan, extent);
         }
         return true;
+    }
+
+    private void end(VolumeState borrower, Loan loan, Extent extent) {
+        context.transaction.delete(Family.REFS, key(borrower.id, extent));
+        count(borrower, loan.lender(), extent, -1);
+        giveBack(loan, extent);
+    }
+
+    /**
+     * Ends the loan of a volume that has a record of its own for the extent now. If the lender is migrating, its other borrowers of the
+     * extent borrow this copy instead, so that a source with many clones is copied once.
+     */
+    void endWithCopy(VolumeState borrower, Loan loan, Extent extent) {
+        end(borrower, loan, extent);
+        if (context.volumes.requireAny(loan.lender()).migration == null) {
+            return;
+        }
+        for (VolumeState other : context.volumes.all()) {
+            Loan same = other.borrowedExtents == 0 ? null : find(context.transaction, other.id, extent);
+            if (same != null && same.lender() == loan.lender()) {
+                end(other, same, extent);
+                lend(borrower, other, extent, same.references());
+            }
+        }
     }
 
     private void giveBack(Loan loan, Extent extent) {
@@ -189,7 +226,8 @@ final class BorrowedExtents {
         return new Loan(1, from).toBytes();
     }
 
-    private static Loan find(KeyValueReader reader, long borrower, Extent extent) {
+    /** Returns a volume's loan of an extent, or null. */
+    static Loan find(KeyValueReader reader, long borrower, Extent extent) {
         byte[] value = reader.get(Family.REFS, key(borrower, extent));
         return value == null ? null : Loan.parse(value);
     }

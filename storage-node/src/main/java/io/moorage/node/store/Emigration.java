@@ -6,6 +6,7 @@ import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.Emigrate;
 import io.moorage.protocol.v1.ErrorCode;
@@ -61,7 +62,9 @@ final class Emigration {
     }
 
     private void start(VolumeState volume, ByteString target) {
-        checkSharesNothing(volume);
+        if (context.format() < StoreLimits.SEPARATION_FORMAT) {
+            checkSharesNothing(volume);
+        }
         if (volume.migration != null && volume.migration.getTargetGroupId().equals(target)) {
             return;
         }

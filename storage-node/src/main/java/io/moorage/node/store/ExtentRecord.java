@@ -107,6 +107,11 @@ record ExtentRecord(int references, int plainLength, int plainCrc32c, Extent pla
         return new ExtentRecord(references, plainLength, plainCrc32c, place, heldAtMs, next);
     }
 
+    /** @param expected a place; without a group id: this group, under the volume's id */
+    boolean isAt(Extent expected) {
+        return place == null ? expected.getGroupId().isEmpty() : place.equals(expected);
+    }
+
     boolean describes(Extent extent) {
         return plainLength == extent.getStoredLength() && plainCrc32c == extent.getCrc32C();
     }

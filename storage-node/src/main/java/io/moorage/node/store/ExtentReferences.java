@@ -281,15 +281,15 @@ final class ExtentReferences {
     void move(VolumeState volume, MoveExtents move) {
         context.checkUploadAge(move.getListedAtMs());
         for (MovedExtent moved : move.getExtentsList()) {
+            if (moved.hasLenderId() && context.format() >= StoreLimits.SEPARATION_FORMAT) {
+                replaceLoan(volume, moved);
+                continue;
+            }
             Extent extent = moved.getExtent();
             byte[] key = Keys.extent(volume.id, extent.getIdHigh(), extent.getIdLow());
             byte[] value = context.transaction.get(Family.REFS, key);
             ExtentRecord record = value == null ? null : ExtentRecord.parse(value);
-            boolean isStillThere = record != null
-                    && (record.place() == null
-                            ? moved.getFrom().getGroupId().isEmpty()
-                            : record.place().equals(moved.getFrom()));
-            if (isStillThere) {
+            if (record != null && record.isAt(moved.getFrom())) {
                 ExtentRecord next = record.withForm(accepted(volume, formAfter(moved, record.form())));
                 if (moved.hasTo()) {
                     releasePlace(volume, extent, record);
@@ -301,6 +301,36 @@ final class ExtentReferences {
                 count(volume, next, 1);
             }
         }
+    }
+
+    /** Makes the copy of a borrowed extent the volume's own, unless the loan has ended or the lender has moved the extent. */
+    private void replaceLoan(VolumeState volume, MovedExtent moved) {
+        Extent id = moved.getExtent();
+        BorrowedExtents.Loan loan = BorrowedExtents.find(context.transaction, volume.id, id);
+        if (loan == null || loan.lender() != moved.getLenderId() || !moved.hasTo()) {
+            return;
+        }
+        ExtentRecord lent = loan.record(context.transaction, id);
+        if (!lent.isAt(moved.getFrom())) {
+            return;
+        }
+        // Revisions and hashes of chunks mean something only within one volume.
+        ExtentRecord own = lent.withReferences(loan.references())
+                .withPlace(moved.getTo())
+                .withForm(
+                        lent.form().toBuilder().clearRevision().clearChunkHash().build());
+        put(Keys.extent(volume.id, id.getIdHigh(), id.getIdLow()), own);
+        volume.placements.add(moved.getTo().getGroupId(), 1, own.length());
+        count(volume, own, 1);
+        borrowed.endWithCopy(
+                volume,
+                loan,
+                Extent.newBuilder()
+                        .setIdHigh(id.getIdHigh())
+                        .setIdLow(id.getIdLow())
+                        .setStoredLength(own.plainLength())
+                        .setCrc32C(own.plainCrc32c())
+                        .build());
     }
 
     private static ExtentForm formAfter(MovedExtent moved, ExtentForm before) {

@@ -430,13 +430,23 @@ public final class StoreView implements AutoCloseable {
      * @param after last id of the previous page, or null
      */
     public ListExtentsResponse.Builder extents(long volume, Extent after, int limit) {
+        return listExtents(volume, false, after, limit);
+    }
+
+    /** Lists the extents that a volume has borrowed by id, as their lenders record them. @param after as in {@link #extents} */
+    public ListExtentsResponse.Builder borrowedExtents(long volume, Extent after, int limit) {
+        return listExtents(volume, true, after, limit);
+    }
+
+    private ListExtentsResponse.Builder listExtents(long volume, boolean borrowed, Extent after, int limit) {
         // An audit would take an empty or outdated page for the truth, and free extents that the other group refers to.
         Emigration.checkServed(view, volume, volume(volume));
         ListExtentsResponse.Builder page = ListExtentsResponse.newBuilder().setAppliedVersion(version());
+        long prefix = borrowed ? Keys.borrower(volume) : volume;
         byte[] from = after == null
-                ? Keys.from(volume)
-                : Keys.after(Keys.extent(volume, after.getIdHigh(), after.getIdLow()));
-        try (Cursor cursor = view.range(Family.REFS, from, Keys.to(volume))) {
+                ? Keys.from(prefix)
+                : Keys.after(Keys.extent(prefix, after.getIdHigh(), after.getIdLow()));
+        try (Cursor cursor = view.range(Family.REFS, from, Keys.to(prefix))) {
             for (; cursor.valid(); cursor.next()) {
                 ByteBuffer key = ByteBuffer.wrap(cursor.key());
                 long high = key.getLong(8);
@@ -447,27 +457,32 @@ public final class StoreView implements AutoCloseable {
                 if (page.getExtentsCount() == limit) {
                     return page.setMore(true);
                 }
-                ExtentRecord record = ExtentRecord.parse(cursor.value());
-                StoredExtent.Builder extent = StoredExtent.newBuilder()
-                        .setExtent(Extent.newBuilder()
-                                .setIdHigh(high)
-                                .setIdLow(low)
-                                .setStoredLength(record.length())
-                                .setCrc32C(record.crc32c()))
-                        .setHeldAtMs(record.heldAtMs());
-                if (record.place() != null) {
-                    extent.setPlace(record.place());
+                Extent id = Extent.newBuilder().setIdHigh(high).setIdLow(low).build();
+                if (borrowed) {
+                    BorrowedExtents.Loan loan = BorrowedExtents.Loan.parse(cursor.value());
+                    page.addExtents(describe(id, loan.record(view, id)).setLenderId(loan.lender()));
+                } else {
+                    page.addExtents(describe(id, ExtentRecord.parse(cursor.value())));
                 }
-                if (record.hasForm()) {
-                    extent.getPlainBuilder()
-                            .setStoredLength(record.plainLength())
-                            .setCrc32C(record.plainCrc32c())
-                            .setForm(record.form());
-                }
-                page.addExtents(extent);
             }
         }
         return page;
+    }
+
+    private static StoredExtent.Builder describe(Extent id, ExtentRecord record) {
+        StoredExtent.Builder extent = StoredExtent.newBuilder()
+                .setExtent(id.toBuilder().setStoredLength(record.length()).setCrc32C(record.crc32c()))
+                .setHeldAtMs(record.heldAtMs());
+        if (record.place() != null) {
+            extent.setPlace(record.place());
+        }
+        if (record.hasForm()) {
+            extent.getPlainBuilder()
+                    .setStoredLength(record.plainLength())
+                    .setCrc32C(record.plainCrc32c())
+                    .setForm(record.form());
+        }
+        return extent;
     }
 
     /** Compares the references to a volume's extents with its counters, also in the tombstones that it borrows from. @throws Refusal VOLUME_NOT_FOUND */

@@ -11,8 +11,10 @@ import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.CreateVolume;
+import io.moorage.protocol.v1.Emigrate;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.ExportRequest;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentForm;
 import io.moorage.protocol.v1.ExtentList;
@@ -42,6 +44,7 @@ import java.util.TreeMap;
  */
 final class CloneSimulation {
     private static final ByteString DATA_GROUP = ByteString.copyFromUtf8("the-data-group--");
+    private static final ByteString TARGET_GROUP = ByteString.copyFromUtf8("the-target-group");
     private static final int NAMES = 5;
 
     /** @param owner id of the volume in the home group, or its owner id in the data group */
@@ -245,6 +248,8 @@ final class CloneSimulation {
         Modelled volume = volumes.get(id);
         if (command.hasSweepHistory() || command.hasRaiseFormat() || command.hasMoveExtents()) {
             volumes.values().forEach(each -> each.model.apply(command, result.getVersion()));
+        } else if (command.hasEmigrate()) {
+            return null;
         } else if (command.hasCreateVolume()) {
             return create(command.getCreateVolume().getSpec(), result, new FileModel(), null);
         } else if (volume == null) {
@@ -341,6 +346,131 @@ final class CloneSimulation {
         }
     }
 
+    /** Ends the loans of a volume while all volumes are in use, and migrates it to an empty store. Needs store format 10. */
+    void migrateAny() {
+        if (volumes.isEmpty()) {
+            return;
+        }
+        long id = any(List.copyOf(volumes.keySet()));
+        finishSteps();
+        emigrate(id, Emigrate.newBuilder().setStart(TARGET_GROUP));
+        for (int round = 0; round < 4 && volumes.containsKey(id); round++) {
+            List<Command> outdated = copyShared(id);
+            step();
+            outdated.forEach(this::swap);
+            check();
+        }
+        if (!volumes.containsKey(id)) {
+            return;
+        }
+        finishSteps();
+        sweep();
+        int before = stored.size();
+        int shared = store.view().extents(id, null, 10_000).getExtentsCount()
+                + store.view().borrowedExtents(id, null, 10_000).getExtentsCount();
+        for (List<Command> swaps = copyShared(id); !swaps.isEmpty(); swaps = copyShared(id)) {
+            swaps.forEach(this::swap);
+        }
+        assertThat(stored.size() - before).as("new copies").isLessThanOrEqualTo(shared);
+        for (StoredExtent extent : store.view().extents(id, null, 10_000).getExtentsList()) {
+            if (!extent.hasPlace()) {
+                swap(copy(id, extent));
+            }
+        }
+        handOver(id);
+    }
+
+    private void handOver(long id) {
+        emigrate(id, Emigrate.newBuilder().setSeal(true));
+        // Its pins do not age from here on.
+        Modelled left = volumes.remove(id);
+        GroupStore target = new GroupStore(StoreFormatTest.emptyStore(store.format()));
+        while (!target.view().hasImported()) {
+            ExportRequest.Builder request =
+                    ExportRequest.newBuilder().setGroupId(DATA_GROUP).setVolumeId(id);
+            target.view().importing().ifPresent(request::setProgress);
+            Command.Builder command = Command.newBuilder()
+                    .setImportRecords(store.view().export(request.build()).getCommand());
+            CommandBatch batch = CommandBatch.newBuilder().addCommands(command).build();
+            assertThat(target.apply(1, target.position().index() + 1, batch).results())
+                    .noneMatch(Result::hasFailure);
+        }
+        emigrate(id, Emigrate.newBuilder().setFinish(true));
+        check();
+        Set<Place> needed = new HashSet<>();
+        assertThat(target.view().checkReferences(id).getFaultsList()).isEmpty();
+        checkState(target.view(), id, 0, left.model.now(), needed);
+        for (long version : left.model.retained()) {
+            checkState(target.view(), id, version, left.model.stateAt(version), needed);
+        }
+        assertThat(needed).allMatch(place -> place.owner == left.ownerId && stored.contains(place));
+        stored.removeIf(place -> place.owner == left.ownerId);
+        check();
+    }
+
+    private void emigrate(long id, Emigrate.Builder step) {
+        apply(Command.newBuilder().setVolumeId(id).setEmigrate(step));
+    }
+
+    /** Returns the swaps for what a volume borrows, or else for what one of its borrowers has from it. */
+    private List<Command> copyShared(long id) {
+        List<Long> borrowers = new ArrayList<>(volumes.keySet());
+        borrowers.add(0, id);
+        for (long borrower : borrowers) {
+            List<Command> swaps = store.view().borrowedExtents(borrower, null, 10_000).getExtentsList().stream()
+                    .filter(extent -> borrower == id || extent.getLenderId() == id)
+                    .map(extent -> copy(borrower, extent))
+                    .toList();
+            if (!swaps.isEmpty()) {
+                return swaps;
+            }
+        }
+        return List.of();
+    }
+
+    private Command copy(long id, StoredExtent extent) {
+        MovedExtent.Builder moved = MovedExtent.newBuilder()
+                .setExtent(extent.getExtent())
+                .setFrom(extent.getPlace())
+                .setTo(Extent.newBuilder()
+                        .setGroupId(DATA_GROUP)
+                        .setOwnerId(volumes.get(id).ownerId)
+                        .setIdHigh(extent.getExtent().getIdHigh())
+                        .setIdLow(1L << 41 | log.size()));
+        if (extent.hasLenderId()) {
+            moved.setLenderId(extent.getLenderId());
+        }
+        return Command.newBuilder()
+                .setVolumeId(id)
+                .setMoveExtents(
+                        MoveExtents.newBuilder().setListedAtMs(Long.MAX_VALUE).addExtents(moved))
+                .build();
+    }
+
+    /** Stores the copy only if the volume takes it, as an audit would free it otherwise. */
+    private void swap(Command command) {
+        if (volumes.containsKey(command.getVolumeId())) {
+            MovedExtent moved = command.getMoveExtents().getExtents(0);
+            apply(List.of(command));
+            for (StoredExtent own :
+                    store.view().extents(command.getVolumeId(), null, 10_000).getExtentsList()) {
+                if (own.getPlace().equals(moved.getTo())) {
+                    assertThat(own.getExtent()).as("the bytes that were copied").isEqualTo(moved.getExtent());
+                    stored.add(new Place(moved.getTo().getOwnerId(), moved.getTo()));
+                }
+            }
+        }
+    }
+
+    private void finishSteps() {
+        for (long id : List.copyOf(volumes.keySet())) {
+            apply(SingleVolume.continueClone(id, 10_000));
+            while (restores.containsKey(id)) {
+                apply(SingleVolume.continueRestore(id, 1000));
+            }
+        }
+    }
+
     /** Delivers the outbox, and compares all retained states with the models. Returns the extents that they need. */
     Set<Place> check() {
         StoreView view = store.view();
@@ -410,14 +540,18 @@ final class CloneSimulation {
         Map<Family, Map<String, String>> left = GroupStoreProperties.dump(records);
         assertThat(left.remove(Family.META).keySet())
                 .map(hex -> Keys.text(HexFormat.of().parseHex(hex)))
-                .allMatch(key -> key.matches("(?s)applied|format|release/.*"));
+                .allMatch(key -> key.matches("(?s)applied|format|(release|emigrant)/.*"));
         assertThat(left.values()).allMatch(Map::isEmpty);
     }
 
-    private void checkNothingLeaks() {
+    private void sweep() {
         for (int i = 0; i < 4; i++) {
             apply(SingleVolume.sweep(10_000));
         }
+    }
+
+    private void checkNothingLeaks() {
+        sweep();
         assertThat(check()).isEqualTo(stored);
     }
 }

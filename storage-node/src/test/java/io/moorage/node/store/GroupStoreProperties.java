@@ -92,6 +92,18 @@ class GroupStoreProperties {
         simulation.deleteAll();
     }
 
+    @Property(tries = 40)
+    void volumesThatShareDataMigrateWithTheirOwnCopy(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
+        CloneSimulation simulation = new CloneSimulation(seed, GroupStore.NEWEST_FORMAT);
+        for (int round = 1; round <= 60; round++) {
+            simulation.step();
+            if (round % 20 == 0) {
+                simulation.migrateAny();
+            }
+        }
+        simulation.deleteAll();
+    }
+
     private static void applyToBoth(GroupStore store, FileModel model, long index, CommandBatch batch) {
         compare(model, batch, commands -> store.apply(1, index, commands).results());
     }

@@ -51,7 +51,8 @@ class StoreFormatTest {
         "6, -5677440147430918168",
         "7, -477482939915495751",
         "8, 2832315470417473992",
-        "9, -6703258250786125331"
+        "9, -6703258250786125331",
+        "10, 8371633729979045552"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -96,6 +97,9 @@ class StoreFormatTest {
         CloneSimulation simulation = new CloneSimulation(seed, format);
         for (int round = 0; round < 60; round++) {
             simulation.step().forEach(result -> hash = 31 * hash + Arrays.hashCode(result.toByteArray()));
+        }
+        if (format >= 10) {
+            simulation.migrateAny();
         }
         hash = 31 * hash + simulation.stateHash();
     }

@@ -166,6 +166,9 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
+        if (command.getMoveExtents().getExtentsList().stream().anyMatch(MovedExtent::hasLenderId)) {
+            return StoreLimits.SEPARATION_FORMAT;
+        }
         if (!keyNameOf(command).isEmpty()
                 || command.getAppend().getPrecondition().hasHasAttribute()) {
             return EntryEncryption.FORMAT;

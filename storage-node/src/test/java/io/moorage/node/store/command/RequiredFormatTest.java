@@ -119,6 +119,13 @@ class RequiredFormatTest {
     }
 
     @Test
+    void copiesOfBorrowedExtentsNeedFormat10() {
+        Command.Builder move = Command.newBuilder();
+        move.getMoveExtentsBuilder().addExtentsBuilder().setLenderId(0);
+        assertThat(CommandValidator.requiredFormat(move.build())).isEqualTo(10);
+    }
+
+    @Test
     void othersDoNot() {
         assertThat(CommandValidator.requiredFormat(
                         create(VolumeSpec.newBuilder().setName("a-b"))))
