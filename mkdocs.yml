@@ -47,6 +47,7 @@ nav:
       - reference/s3.md
       - reference/kv.md
       - reference/configuration.md
+      - reference/input.md
       - Custom resources:
           - reference/resources/README.md
           - reference/resources/storagecluster.md

@@ -22,11 +22,13 @@ import io.moorage.cli.commands.UpCommand;
 import io.moorage.cli.commands.UserCommands;
 import io.moorage.cli.commands.VolumeCommands;
 import io.moorage.protocol.BuildVersion;
+import io.moorage.protocol.config.UserText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -121,6 +123,11 @@ public final class MoorageCommand extends CliCommand {
     private static CommandLine commandLine(Session session) {
         CommandLine commands = new CommandLine(new MoorageCommand(session), new CommandFactory(session));
         commands.registerConverter(Duration.class, Units::parseDuration);
+        commands.registerConverter(Path.class, UserText::path);
+        commands.registerConverter(Long.class, text -> Units.parseWhole(text, Long.MAX_VALUE));
+        commands.registerConverter(long.class, text -> Units.parseWhole(text, Long.MAX_VALUE));
+        commands.registerConverter(Integer.class, text -> (int) Units.parseWhole(text, Integer.MAX_VALUE));
+        commands.registerConverter(int.class, text -> (int) Units.parseWhole(text, Integer.MAX_VALUE));
         commands.setExecutionExceptionHandler((thrown, command, parsed) -> handleException(session, thrown));
         commands.setParameterExceptionHandler((thrown, arguments) -> handleWrongUsage(session, thrown, arguments));
         commands.setOut(new PrintWriter(session.console().out(), true));

@@ -9,6 +9,7 @@ import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.ApiClient;
 import io.moorage.cli.rest.Endpoint;
+import io.moorage.protocol.config.UserText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,7 +90,8 @@ public final class Session {
         Path chosen = data;
         if (chosen == null) {
             String variable = environment.getOrDefault("MOORAGE_DATA", "");
-            chosen = variable.isEmpty() ? Path.of(System.getProperty("user.home"), ".moorage") : Path.of(variable);
+            chosen =
+                    variable.isEmpty() ? Path.of(System.getProperty("user.home"), ".moorage") : UserText.path(variable);
         }
         return chosen.toAbsolutePath().normalize();
     }
@@ -169,7 +171,7 @@ public final class Session {
         }
         Optional<Path> ca = file(CA_FILE);
         if (ca.isPresent()) {
-            server = server.trusting(Files.readString(ca.get()));
+            server = server.trusting(UserText.value(UserText.readBytes(ca.get())));
         }
         Path usual = ClusterDirectory.credentials(dataDirectory());
         // The access key of a local cluster must not be sent to other machines.
@@ -190,7 +192,7 @@ public final class Session {
         if (name.isEmpty()) {
             return Optional.empty();
         }
-        Path file = Path.of(name);
+        Path file = UserText.path(name);
         if (!Files.isReadable(file)) {
             throw Failure.usage(variable + " names " + file + ", which does not exist or cannot be read");
         }

@@ -3,9 +3,11 @@ package io.moorage.cli;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.DurationText;
 import io.moorage.protocol.NumberText;
+import io.moorage.protocol.config.WholeNumbers;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** Parses and formats sizes, durations and counts as people write them; see also {@link ByteSize#format}. */
@@ -41,6 +43,18 @@ public final class Units {
             return NumberText.parseWhole(text, -max - 1, max);
         } catch (NumberFormatException e) {
             throw new TypeConversionException(e.getMessage());
+        }
+    }
+
+    /** Parses a size into MiB; a number alone is MiB. */
+    public static final class Mebibytes implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(String text) {
+            try {
+                return (int) WholeNumbers.parse("MiB", text, 0, Integer.MAX_VALUE);
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(e.getMessage());
+            }
         }
     }
 

@@ -34,7 +34,7 @@ final class CalendarTime {
     private static final String OFFSET =
             "(?: ?(?:UTC|GMT))?(?<sign> ?\\+| -|(?<!^[-/.\\d]{8,10})-|(?<!^[-/.\\d]{8,10}) )(?<offset>\\d\\d?(?::?\\d\\d)?)";
 
-    private static final String ZONE = " ?[\\[(]?(?<zone>[a-z]{1,12}(?:/[-+\\w]{1,30}){0,2})[\\])]?";
+    private static final String ZONE = "(?: |(?!T))[\\[(]?(?<zone>[a-z]{1,12}(?:/[-+\\w]{1,30}){0,2})[\\])]?";
     private static final Pattern SYNTAX = Pattern.compile(
             "(?:" + DATE + ")(?:" + CLOCK + ")?(?:" + OFFSET + ")?(?:" + ZONE + ")?", Pattern.CASE_INSENSITIVE);
 
@@ -57,6 +57,11 @@ final class CalendarTime {
     /** Whether the text has the form of a time. It may still be ambiguous, or name a day that does not exist. */
     boolean isWellFormed() {
         return parts.matches();
+    }
+
+    /** Whether a well-formed text has neither an offset nor a zone. */
+    boolean lacksZone() {
+        return parts.group("offset") == null && parts.group("zone") == null;
     }
 
     /** Returns the moment of a well-formed text. A date alone is the start of that day. */

@@ -3,6 +3,7 @@ package io.moorage.protocol;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.time.format.DateTimeParseException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -40,6 +41,12 @@ public final class PointInTime {
         return 0;
     }
 
+    /** Whether the moment that a text names depends on the default zone. */
+    public static boolean lacksZone(String text) {
+        CalendarTime time = new CalendarTime(text);
+        return time.isWellFormed() && time.lacksZone();
+    }
+
     private static boolean isWellFormed(String text) {
         String plain = NumberText.normalize(text);
         return plain.equalsIgnoreCase("now")
@@ -68,6 +75,11 @@ public final class PointInTime {
             } catch (IllegalArgumentException e) {
                 throw new IllegalArgumentException("'" + text + "' is not a time: " + e.getMessage(), e);
             }
+        }
+        try {
+            return Instant.parse(plain);
+        } catch (DateTimeParseException e) {
+            // Not strict ISO 8601, which also has 24:00:00 and leap seconds.
         }
         CalendarTime time = new CalendarTime(text);
         if (time.isWellFormed()) {

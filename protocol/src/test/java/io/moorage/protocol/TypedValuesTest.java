@@ -155,6 +155,7 @@ class TypedValuesTest {
             2026-02-30           | no such day
             2026-12-26 25:00     | no such day, time of day
             2026-12-26 0230      | is not a time
+            2026-12-26Tnoon      | is not a time; write it as
             -1M                  | minutes or months
             7d                   | -7d
             """)

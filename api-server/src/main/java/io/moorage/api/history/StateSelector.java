@@ -75,12 +75,17 @@ public record StateSelector(AuthorizedVolumes volumes, HttpExchange exchange, St
                 : page;
     }
 
-    /** Returns the version of a state that is written as the name of a snapshot or as a time. */
+    /** Returns the version of a state that is written as the name of a snapshot or as a time. A snapshot wins. */
     long version(String field, String state) {
         if (state == null || state.isEmpty()) {
             throw Problem.invalid("'" + field + "' is missing; give the name of a snapshot, or a time such as -15m");
         }
-        return PointInTime.isTime(state) ? versionAt(field, state) : versionOfSnapshot(state);
+        boolean isTime = PointInTime.isTime(state)
+                || PointInTime.isTimeOrName(state)
+                        && history()
+                                .findSnapshot(state, exchange.headerOptions())
+                                .isEmpty();
+        return isTime ? versionAt(field, state) : versionOfSnapshot(state);
     }
 
     /**
@@ -124,8 +129,8 @@ public record StateSelector(AuthorizedVolumes volumes, HttpExchange exchange, St
             throw Problem.invalid(field + " " + e.getMessage());
         }
         if (time.isAfter(now.plus(MAX_CLOCK_SKEW))) {
-            throw Problem.invalid(
-                    field + " '" + text + "' is in the future, as it is " + now + " now; check the time zone");
+            throw Problem.invalid(field + " '" + text + "' is in the future, as it is " + now
+                    + " now; check the time zone, which is UTC unless the time names one");
         }
         return time;
     }

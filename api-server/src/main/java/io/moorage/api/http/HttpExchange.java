@@ -1,14 +1,13 @@
 package io.moorage.api.http;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import io.javalin.http.Context;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.CallOptions;
+import io.moorage.protocol.DurationText;
 import io.moorage.protocol.Hashes;
+import io.moorage.protocol.config.Documents;
+import io.moorage.protocol.config.WholeNumbers;
 import io.moorage.protocol.v1.Consistency;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -18,12 +17,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -31,12 +30,10 @@ import java.util.regex.Pattern;
  * operations of the JSON APIs share. Not thread-safe.
  */
 public final class HttpExchange {
-    public static final ObjectMapper JSON =
-            new ObjectMapper().enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+    public static final ObjectMapper JSON = new ObjectMapper();
 
     private static final Set<String> FORM_TYPES =
             Set.of("application/x-www-form-urlencoded", "multipart/form-data", "text/plain");
-    private static final Pattern WAIT = Pattern.compile("(\\d{1,6})(ms|s|m)");
     private static final Duration MAX_WAIT = Duration.ofSeconds(60);
     private static final List<String> STATE_PARAMETERS = List.of("snapshot", "at", "asOf");
     private static final int MAX_DISCARDED_BYTES = 8 << 20;
@@ -230,14 +227,11 @@ public final class HttpExchange {
 
     public static long number(String field, String value, long min, long max) {
         try {
-            long number = Long.parseLong(value.trim());
-            if (number >= min && number <= max) {
-                return number;
-            }
-        } catch (NumberFormatException e) {
-            // Reported below.
+            return WholeNumbers.parse(field, value, min, max);
+        } catch (IllegalArgumentException e) {
+            String cause = e.getMessage().contains("ambiguous") ? ": " + e.getMessage() : "";
+            throw Problem.invalid(field + " '" + value + "' must be a whole number from " + min + " to " + max + cause);
         }
-        throw Problem.invalid(field + " '" + value + "' must be a whole number from " + min + " to " + max);
     }
 
     /** A query parameter that is true or false. Without a value it is true, and if it is missing it is false. */
@@ -258,17 +252,13 @@ public final class HttpExchange {
         if (value == null) {
             return Optional.empty();
         }
-        Matcher matcher = WAIT.matcher(value);
-        if (matcher.matches()) {
-            long number = Long.parseLong(matcher.group(1));
-            Duration wait = switch (matcher.group(2)) {
-                case "ms" -> Duration.ofMillis(number);
-                case "s" -> Duration.ofSeconds(number);
-                default -> Duration.ofMinutes(number);
-            };
+        try {
+            Duration wait = DurationText.parse(value, ChronoUnit.SECONDS);
             if (wait.compareTo(MAX_WAIT) <= 0) {
                 return Optional.of(wait);
             }
+        } catch (IllegalArgumentException e) {
+            throw Problem.invalid("wait " + e.getMessage() + "; it must be 0s to 60s");
         }
         throw Problem.invalid("wait '" + value + "' must be a duration from 0s to 60s, such as 30s or 500ms");
     }
@@ -308,24 +298,16 @@ public final class HttpExchange {
         }
     }
 
-    /** Parses JSON. Unknown fields are an error. */
+    /** Parses JSON as {@link Documents} does. */
     public static <T> T parse(byte[] bytes, Class<T> type) throws IOException {
         try {
-            T value = JSON.readValue(bytes, type);
+            T value = Documents.readJson(bytes, type, "the body");
             if (value == null) {
                 throw Problem.invalid("the body must be a JSON object");
             }
             return value;
-        } catch (UnrecognizedPropertyException e) {
-            throw Problem.invalid(
-                    "field '" + e.getPropertyName() + "' is not known; known ones are " + e.getKnownPropertyIds());
-        } catch (JsonMappingException e) {
-            String field = e.getPath().isEmpty()
-                    ? "the body"
-                    : "field '" + e.getPath().get(0).getFieldName() + "'";
-            throw Problem.invalid(field + ": " + e.getOriginalMessage());
-        } catch (JsonProcessingException e) {
-            throw Problem.invalid("the body is not JSON: " + e.getOriginalMessage());
+        } catch (Documents.InvalidException e) {
+            throw Problem.invalid(e.getMessage());
         }
     }
 

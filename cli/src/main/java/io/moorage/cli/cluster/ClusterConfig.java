@@ -1,17 +1,17 @@
 package io.moorage.cli.cluster;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.process.PortPlan;
+import io.moorage.protocol.config.Documents;
+import io.moorage.protocol.config.UserText;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 
 /**
  * Settings for {@code moorage up}, from a YAML file or from options. Every one may be missing (null).
@@ -36,10 +36,6 @@ public record ClusterConfig(
     private static final int MAX_BASE = 65_000;
     private static final int MAX_PORT = 65_535;
 
-    private static final YAMLMapper YAML = YAMLMapper.builder()
-            .enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION)
-            .build();
-
     /**
      * @param api port of the REST API
      * @param base first of the other ports; 0 = the standard ones
@@ -50,9 +46,23 @@ public record ClusterConfig(
      * @param data directory of the cluster, with everything in it; in a file relative to that
      * @param logs directory of the logs, relative to data
      */
-    public record Directories(Path data, Path logs) {}
+    public record Directories(Path data, Path logs) {
+        /** Jackson would take a text with a colon for a URI. */
+        @JsonCreator
+        static Directories parse(@JsonProperty("data") String data, @JsonProperty("logs") String logs) {
+            return new Directories(path(data), path(logs));
+        }
+
+        private static Path path(String text) {
+            if (text == null) {
+                return null;
+            }
+            return text.startsWith("file:/") ? Path.of(URI.create(text)) : UserText.path(text);
+        }
+    }
 
     public ClusterConfig {
+        host = host != null && host.strip().equalsIgnoreCase("localhost") ? LOOPBACK : host;
         ports = ports == null ? new Ports(null, null) : ports;
         directories = directories == null ? new Directories(null, null) : directories;
     }
@@ -67,24 +77,18 @@ public record ClusterConfig(
             throw Failure.usage("there is no file " + file + "; `moorage config " + file + "` writes one");
         }
         ClusterConfig config;
-        try (JsonParser parser = YAML.createParser(file.toFile())) {
-            if (parser.nextToken() == null) {
+        try {
+            String text = UserText.read(file);
+            JsonNode document = Documents.readYaml(text, file.toString());
+            if (document.isMissingNode()) {
                 return new ClusterConfig(null, null, null, null, null, null);
             }
-            config = YAML.readValue(parser, ClusterConfig.class);
-        } catch (UnrecognizedPropertyException e) {
-            throw Failure.usage(file + ": field '" + field(e) + "' is not known; known ones are "
-                    + e.getKnownPropertyIds().stream()
-                            .map(Object::toString)
-                            .sorted()
-                            .collect(Collectors.joining(", ")));
-        } catch (JsonMappingException e) {
-            throw Failure.usage(
-                    e.getPath().isEmpty()
-                            ? file + " must have lines such as nodes: 3"
-                            : file + ": field '" + field(e) + "': " + e.getOriginalMessage());
-        } catch (JsonProcessingException e) {
-            throw Failure.usage(file + " is not YAML: " + e.getMessage());
+            if (!document.isObject()) {
+                throw Failure.usage(file + " must have lines such as nodes: 3");
+            }
+            config = Documents.readYaml(text, ClusterConfig.class, file.toString());
+        } catch (Documents.InvalidException | UserText.NotTextException e) {
+            throw Failure.usage(e.getMessage());
         }
         config.check(field -> field + " in " + file);
         Path data = config.directories().data();
@@ -97,12 +101,6 @@ public record ClusterConfig(
                 config.heapMiB(),
                 config.ports(),
                 new Directories(absolute, config.directories().logs()));
-    }
-
-    private static String field(JsonMappingException e) {
-        return e.getPath().stream()
-                .map(JsonMappingException.Reference::getFieldName)
-                .collect(Collectors.joining("."));
     }
 
     /** @param names how the user has named a field, for messages @throws Failure if a value is out of its range */

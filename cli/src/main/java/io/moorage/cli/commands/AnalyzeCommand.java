@@ -59,7 +59,7 @@ final class AnalyzeCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException {
-        RemotePath directory = RemotePath.parseVolumeOrPath(source);
+        RemotePath directory = RemotePath.parseVolumeOrPath(source, session);
         long maxBytes = Units.parseSize("--limit", limit);
         api = session.client();
         new RemoteFiles(api).forEach(directory, true, json -> {

@@ -73,7 +73,7 @@ public final class BrowseCommands {
                 listVolumes();
                 return ExitCode.DONE;
             }
-            RemotePath path = RemotePath.parseVolumeOrPath(place);
+            RemotePath path = RemotePath.parseVolumeOrPath(place, session);
             RemoteFiles files = new RemoteFiles(session.client());
             if (session.json()) {
                 try (JsonGenerator json = session.jsonStream()) {
@@ -127,7 +127,7 @@ public final class BrowseCommands {
 
         @Override
         protected ExitCode run() throws IOException {
-            RemotePath path = RemotePath.parseSource(place);
+            RemotePath path = RemotePath.parseSource(place, session);
             if (path.isVolume()) {
                 throw Failure.usage(path + " is a whole volume; see `moorage volume show " + path.volume() + "`");
             }
@@ -184,7 +184,7 @@ public final class BrowseCommands {
 
         @Override
         protected ExitCode run() throws IOException {
-            RemotePath path = RemotePath.parseVolumeOrPath(place);
+            RemotePath path = RemotePath.parseVolumeOrPath(place, session);
             long[] bytes = {0};
             long[] files = {0};
             visit(new RemoteFiles(session.client()), path, true, entry -> {

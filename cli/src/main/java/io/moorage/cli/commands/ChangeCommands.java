@@ -156,7 +156,8 @@ public final class ChangeCommands {
 
         @Override
         protected ExitCode run() throws IOException {
-            RemotePath source = operation.equals("copy") ? RemotePath.parseSource(from) : RemotePath.parse(from);
+            RemotePath source =
+                    operation.equals("copy") ? RemotePath.parseSource(from, session) : RemotePath.parse(from);
             RemotePath target = RemotePath.parse(to);
             if (!source.volume().equals(target.volume())) {
                 throw Failure.usage("source and target are in different volumes; use `moorage get -r " + source

@@ -8,6 +8,7 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.TerminalText;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
+import io.moorage.cli.files.StateNames;
 import io.moorage.cli.rest.ApiClient;
 import io.moorage.protocol.PercentCoding;
 import java.io.IOException;
@@ -54,8 +55,9 @@ public final class DiffCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException {
-        RemotePath first = SnapshotCommands.parseEarlier(place);
-        RemotePath second = new RemotePath(first.volume(), RemotePath.parseState(to), first.key());
+        RemotePath first = SnapshotCommands.parseEarlier(place, session);
+        RemotePath second =
+                new RemotePath(first.volume(), StateNames.of(session).resolve(first.volume(), to), first.key());
         ApiClient api = session.client();
         RemoteFiles files = new RemoteFiles(api);
         boolean isFile = !first.isDirectory()

@@ -1,8 +1,6 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
@@ -13,12 +11,13 @@ import io.moorage.cli.rest.ApiRequest;
 import io.moorage.cli.rest.RequestBody;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.config.Documents;
+import io.moorage.protocol.config.UserText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -128,7 +127,7 @@ public final class KvCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            RemotePath path = requireKey(RemotePath.parseSource(place));
+            RemotePath path = requireKey(RemotePath.parseSource(place, session));
             ApiRequest request = ApiRequest.of("GET", url(path) + path.query());
             if (session.json()) {
                 session.printJson(session.client().send(request.header("Accept", "application/json")));
@@ -239,7 +238,7 @@ public final class KvCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            RemotePath prefix = RemotePath.parseVolumeOrPath(place);
+            RemotePath prefix = RemotePath.parseVolumeOrPath(place, session);
             String after = "";
             int left = limit;
             do {
@@ -349,14 +348,18 @@ public final class KvCommands extends CliCommand.Group {
         @Override
         protected ExitCode run() throws IOException {
             JsonNode transaction;
-            try (InputStream in = file.equals("-") ? session.console().in() : Files.newInputStream(Path.of(file))) {
+            try (InputStream in =
+                    file.equals("-") ? session.console().in() : Files.newInputStream(UserText.path(file))) {
                 byte[] bytes = in.readNBytes(MAX_TRANSACTION_BYTES + 1);
                 if (bytes.length > MAX_TRANSACTION_BYTES) {
                     throw Failure.usage("the transaction has more than " + MAX_TRANSACTION_BYTES + " bytes; split it");
                 }
-                transaction = new ObjectMapper().readTree(bytes);
-            } catch (JsonProcessingException e) {
-                throw Failure.usage("the transaction is not valid JSON: " + e.getOriginalMessage());
+                transaction = Documents.readJson(bytes, JsonNode.class, "the transaction");
+            } catch (Documents.InvalidException e) {
+                throw Failure.usage(e.getMessage());
+            }
+            if (transaction == null) {
+                throw Failure.usage("the transaction is empty; see `moorage kv txn --help`");
             }
             JsonNode answer = session.client()
                     .send(ApiRequest.of("POST", "/kv/" + PercentCoding.encodePath(volume) + "?op=txn")

@@ -12,11 +12,11 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.commands.RestorePlan.PlannedResource;
+import io.moorage.cli.files.StateNames;
 import io.moorage.crds.Moorage;
 import io.moorage.operator.backup.VolumeRestores;
 import io.moorage.operator.backup.VolumeRestores.RestoreState;
 import java.io.IOException;
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -58,8 +58,11 @@ public final class RestoreCommand extends CliCommand {
             names = "--at",
             paramLabel = "TIME",
             description =
-                    "restore the latest backup that is not newer, such as 2026-12-24T18:00:00Z (default: the latest)")
+                    "restore the latest backup that is not newer, such as '2026-12-24 18:00' or -2d (default: the latest)")
     private String at;
+
+    /** The value of --at; null until it is read. */
+    private Instant latestTime;
 
     @Option(
             names = "--prefix",
@@ -301,10 +304,13 @@ public final class RestoreCommand extends CliCommand {
     }
 
     private Instant latest() {
-        try {
-            return at == null ? Instant.MAX : Instant.parse(at);
-        } catch (DateTimeException e) {
-            throw Failure.usage("--at '" + at + "' is not a time such as 2026-12-24T18:00:00Z");
+        if (latestTime == null) {
+            try {
+                latestTime = at == null ? Instant.MAX : StateNames.of(session).time(at);
+            } catch (Failure e) {
+                throw e.withMessage("--at " + e.getMessage());
+            }
         }
+        return latestTime;
     }
 }

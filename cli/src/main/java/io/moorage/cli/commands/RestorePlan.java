@@ -12,8 +12,8 @@ import io.moorage.backup.repository.StoredBackup;
 import io.moorage.cli.Units;
 import io.moorage.crds.Moorage;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.config.UserText;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -49,7 +49,7 @@ final class RestorePlan {
 
         private static List<String> keyLines(JsonNode secret) {
             byte[] keys = Base64.getMimeDecoder().decode(secret.at("/data/keys").asText());
-            return new String(keys, StandardCharsets.UTF_8)
+            return UserText.decodeLeniently(keys)
                     .lines()
                     .map(String::strip)
                     .filter(line -> !line.isEmpty() && !line.startsWith("#"))

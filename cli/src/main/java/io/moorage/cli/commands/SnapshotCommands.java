@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.Session;
 import io.moorage.cli.Table;
 import io.moorage.cli.Units;
 import io.moorage.cli.files.RemoteFiles;
@@ -40,8 +41,8 @@ public final class SnapshotCommands extends CliCommand.Group {
     private static final Duration MAX_SILENCE = Duration.ofHours(2);
 
     /** Parses VOLUME@STATE[:PATH]. */
-    static RemotePath parseEarlier(String text) {
-        RemotePath path = RemotePath.parseVolumeOrPath(text);
+    static RemotePath parseEarlier(String text, Session session) {
+        RemotePath path = RemotePath.parseVolumeOrPath(text, session);
         if (path.state().isEmpty()) {
             throw Failure.usage("'" + text
                     + "' does not name an earlier state; write VOLUME@SNAPSHOT or VOLUME@TIME, as in photos@-15m");
@@ -184,7 +185,7 @@ public final class SnapshotCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            RemotePath path = parseEarlier(place);
+            RemotePath path = parseEarlier(place, session);
             ApiClient api = session.client();
             if (new RemoteFiles(api).requireDirectoryOrFile(path)) {
                 path = path.directory();

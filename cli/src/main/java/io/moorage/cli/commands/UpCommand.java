@@ -68,6 +68,7 @@ public final class UpCommand extends CliCommand {
 
     @Option(
             names = "--heap",
+            converter = Units.Mebibytes.class,
             paramLabel = "MIB",
             description = "heap of each storage node and API server in MiB, from its next start (default: 512)")
     private Integer heap;

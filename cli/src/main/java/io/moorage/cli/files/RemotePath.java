@@ -1,10 +1,9 @@
 package io.moorage.cli.files;
 
 import io.moorage.cli.Failure;
+import io.moorage.cli.Session;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.PointInTime;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -17,9 +16,8 @@ import java.util.regex.Pattern;
  * @param key "" for the whole volume; ends with "/" if it is written as a directory
  */
 public record RemotePath(String volume, String state, String key) {
-    /** VOLUME, an optional @STATE and an optional :PATH. The colons of a time belong to the state. */
-    private static final Pattern SYNTAX = Pattern.compile(
-            "([^:/@]+)(?:@([-\\d]{10}T[\\d:.]+(?:Z|[-+]\\d\\d:\\d\\d)|[^:/]+))?(?::(.*))?", Pattern.DOTALL);
+    /** VOLUME, and then @STATE, :PATH, both or nothing. */
+    private static final Pattern SYNTAX = Pattern.compile("([^:/@]+)(?:@([^:/].*)|(:.*))?", Pattern.DOTALL);
 
     /** Creates a path in the present state. */
     public RemotePath(String volume, String key) {
@@ -36,39 +34,48 @@ public record RemotePath(String volume, String state, String key) {
         return path;
     }
 
-    /** Parses a path that is only read. @throws Failure if the text is not VOLUME[@STATE]:PATH */
+    /** Parses a path whose state, if it may be a name, is a snapshot. @throws Failure if the text is not VOLUME[@STATE]:PATH */
     public static RemotePath parseSource(String text) {
-        return parse(text, true);
+        return parse(text, true, StateNames.offline());
     }
 
-    /** As {@link #parseSource}, but the colon after a volume may be omitted. */
+    /** Parses a path that is only read. @throws Failure if the text is not VOLUME[@STATE]:PATH */
+    public static RemotePath parseSource(String text, Session session) {
+        return parse(text, true, StateNames.of(session));
+    }
+
+    /** As {@link #parseSource(String)}, but the colon after a volume may be omitted. */
     public static RemotePath parseVolumeOrPath(String text) {
-        return parse(text, false);
+        return parse(text, false, StateNames.offline());
     }
 
-    private static RemotePath parse(String text, boolean needsColon) {
+    /** As {@link #parseSource(String, Session)}, but the colon after a volume may be omitted. */
+    public static RemotePath parseVolumeOrPath(String text, Session session) {
+        return parse(text, false, StateNames.of(session));
+    }
+
+    static RemotePath parse(String text, boolean needsColon, StateNames states) {
         Matcher parts = SYNTAX.matcher(text);
-        if (!parts.matches() || needsColon && parts.group(3) == null) {
-            throw Failure.usage("'" + text + "' does not name a volume; write VOLUME:PATH, as in photos:2026/a.jpg");
+        if (!parts.matches()) {
+            throw notAPath(text);
+        }
+        String volume = parts.group(1);
+        String state = "";
+        String rest = parts.group(3) == null ? "" : parts.group(3);
+        if (parts.group(2) != null) {
+            int length = states.length(volume, parts.group(2));
+            state = parts.group(2).substring(0, length);
+            rest = parts.group(2).substring(length);
+        }
+        if (needsColon && rest.isEmpty() || state.contains("/") && !PointInTime.isTime(state)) {
+            throw notAPath(text);
         }
         // Keys are relative to the volume, but people also write photos:/a.jpg.
-        String key = parts.group(3) == null ? "" : parts.group(3);
-        return new RemotePath(
-                parts.group(1),
-                parts.group(2) == null ? "" : parseState(parts.group(2)),
-                key.startsWith("/") ? key.substring(1) : key);
+        return new RemotePath(volume, states.resolve(volume, state), rest.replaceFirst("^:/?", ""));
     }
 
-    /** Makes a relative time absolute, so that all requests of a command read the same state. */
-    public static String parseState(String text) {
-        try {
-            return PointInTime.isTime(text)
-                    ? PointInTime.parse(text, Instant.now().truncatedTo(ChronoUnit.MILLIS))
-                            .toString()
-                    : text;
-        } catch (IllegalArgumentException e) {
-            throw Failure.usage(e.getMessage());
-        }
+    private static Failure notAPath(String text) {
+        return Failure.usage("'" + text + "' does not name a volume; write VOLUME:PATH, as in photos:2026/a.jpg");
     }
 
     /** Path of the volume in the REST API. */

@@ -2,10 +2,11 @@ package io.moorage.cli.rest;
 
 import io.moorage.cli.Failure;
 import io.moorage.localkubernetes.server.PrivateFiles;
+import io.moorage.protocol.config.UserText;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -21,15 +22,23 @@ public record AccessKey(String id, String secret) {
     public static AccessKey read(Path file) throws IOException {
         Map<String, String> profile = new HashMap<>();
         String section = "";
-        for (String line : Files.readAllLines(file)) {
-            String text = line.strip();
+        for (String line :
+                UserText.decodeLeniently(UserText.readBytes(file)).lines().toList()) {
+            String text = line.replace('\u00a0', ' ').strip();
             int equals = text.indexOf('=');
             if (text.startsWith("[")) {
-                section = text.replace(" ", "");
+                section = text.replaceAll("[#;].*|\\s", "");
             } else if (section.equals(PROFILE) && equals > 0 && !text.startsWith("#")) {
-                profile.put(
-                        text.substring(0, equals).strip(),
-                        text.substring(equals + 1).strip());
+                String name = text.substring(0, equals).strip().toLowerCase(Locale.ROOT);
+                // A key has no blanks and no quotes, so these are a comment and the habits of a shell.
+                String value = text.substring(equals + 1)
+                        .strip()
+                        .replaceFirst("\\s+[#;].*", "")
+                        .replaceFirst("^([\"'])(.*)\\1$", "$2");
+                String earlier = profile.put(name, value);
+                if (earlier != null && !earlier.equals(value) && (name.equals(ID) || name.equals(SECRET))) {
+                    throw Failure.usage(file + " has two values of " + name + " in " + PROFILE + "; keep one");
+                }
             }
         }
         if (!profile.containsKey(ID) || !profile.containsKey(SECRET)) {

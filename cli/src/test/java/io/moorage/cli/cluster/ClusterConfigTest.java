@@ -3,6 +3,7 @@ package io.moorage.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.moorage.protocol.config.UserText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,7 +62,10 @@ class ClusterConfigTest {
                 "ports: {api: 70000} | ports.api in ",
                 "heapMiB: 1          | heapMiB in ",
                 "host: example.org   | it must be 127.0.0.1 (this machine only) or 0.0.0.0",
-                "{nodes: 1, nodes: 2}| Duplicate field 'nodes'",
+                "{nodes: 1, nodes: 2}| has the key 'nodes' twice",
+                "nodes: 3.7          | field 'nodes': '3.7' is not a whole number",
+                "heapMiB: 1GB        | not a whole number of MiB",
+                "directories: {x: 1} | field 'directories.x' is not known",
                 "- nodes             | must have lines such as nodes: 3",
                 "nodes: @            | is not YAML"
             })
@@ -69,6 +73,23 @@ class ClusterConfigTest {
         assertThatThrownBy(() -> read(text))
                 .hasMessageContaining(message)
                 .hasMessageContaining(directory.resolve("cluster.yaml").toString());
+    }
+
+    @Test
+    void readsWhatPeopleWrite() throws Exception {
+        ClusterConfig config = read(
+                "\uFEFFhost: localhost\r\nheapMiB: 1.5Gi\r\ntls: yes\r\ndirectories: {data: ~/x, logs: ~/logs}\r\n---\r\n");
+        assertThat(config.host()).isEqualTo("127.0.0.1");
+        assertThat(config.heapMiB()).isEqualTo(1536);
+        assertThat(config.tls()).isTrue();
+        Path home = UserText.path("~");
+        assertThat(home).isAbsolute();
+        assertThat(config.directories())
+                .isEqualTo(new ClusterConfig.Directories(home.resolve("x"), home.resolve("logs")));
+        assertThat(read("---\n---\ndirectories: {data: 007}\n").directories().data())
+                .hasFileName("007");
+        assertThatThrownBy(() -> read("nodes: 1\n---\nnodes: 5\n"))
+                .hasMessageContaining("second YAML document in line 3");
     }
 
     @Test

@@ -6,12 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import java.net.URI;
+import java.time.Clock;
 import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.NotEmpty;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RemotePathTest {
@@ -58,6 +63,30 @@ class RemotePathTest {
         net.jqwik.api.Assume.that(key.chars().noneMatch(c -> Character.isSurrogate((char) c)));
         String url = new RemotePath("v", key).url();
         assertThat(URI.create("http://h" + url).getPath()).isEqualTo("/storage/volumes/v/files/" + key);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            v@2026-12-26                          | 2026-12-25T23:00:00Z |         | 2026-12-26 00:00:00 +0100 (v has no snapshot
+            v@2026-12-26:02:30                    | 2026-12-25T23:00:00Z | 02:30   | 2026-12-26 00:00:00 +0100
+            v@2026-12-26 02:30:docs               | 2026-12-26T01:30:00Z | docs    | 2026-12-26 02:30:00 +0100
+            v@2026-12-26 02:30:15:docs            | 2026-12-26T01:30:15Z | docs    | 2026-12-26 02:30:15 +0100
+            v@2026-12-26 02:30:15/a               | 2026-12-26T01:30:00Z | 15/a    | 2026-12-26 02:30:00 +0100
+            v@2026/07/01 02:30:2026/a             | 2026-07-01T00:30:00Z | 2026/a  | 2026-07-01 02:30:00 +0200
+            v@2026-12-26T02:30+0100:docs          | 2026-12-26T01:30:00Z | docs    |
+            v@2026-12-26 02:30 Asia/Tokyo:/a      | 2026-12-25T17:30:00Z | a       |
+            v@-1h30m:docs                         | 2026-12-26T10:30:00Z | docs    |
+            v@2026-12-24:docs                     | 2026-12-24           | docs    |
+            v@2026-12-24t02:30:docs               | 2026-12-24t02        | 30:docs |
+            """)
+    void aDateIsATimeUnlessASnapshotHasThatName(String text, String state, String key, String note) {
+        List<String> notes = new ArrayList<>();
+        StateNames states = new StateNames(
+                (volume, name) -> name.startsWith("2026-12-24"),
+                Clock.fixed(Instant.parse("2026-12-26T12:00:00Z"), ZoneId.of("Europe/Berlin")),
+                notes::add);
+        assertThat(RemotePath.parse(text, false, states)).isEqualTo(new RemotePath("v", state, key == null ? "" : key));
+        assertThat(notes).hasSize(note == null ? 0 : 1).allMatch(line -> line.contains(" as " + note));
     }
 
     @Test

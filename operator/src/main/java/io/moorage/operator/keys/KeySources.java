@@ -18,6 +18,7 @@ import io.moorage.operator.keys.WrappingKey.Cause;
 import io.moorage.operator.keys.WrappingKey.UnusableKeyException;
 import io.moorage.operator.keys.WrappingKey.Unwrapped;
 import io.moorage.protocol.DataKey;
+import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.v1.ErrorCode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -69,8 +70,7 @@ public final class KeySources {
                     try {
                         return secrets.read(new Reference(name))
                                 .map(data -> ClusterKeys.parse(
-                                        decode(data, "keys")
-                                                .toStringUtf8()
+                                        UserText.value(decode(data, "keys"))
                                                 .lines()
                                                 .toList(),
                                         "Secret " + name))
@@ -98,7 +98,7 @@ public final class KeySources {
     /** Returns an entry of a Secret with credentials. Their absence says nothing about the key. */
     String credential(Reference secret, String entry) throws UnusableKeyException {
         return read(secret)
-                .map(data -> decode(data, entry).toStringUtf8().strip())
+                .map(data -> UserText.value(decode(data, entry)))
                 .filter(text -> !text.isEmpty())
                 .orElseThrow(() -> new UnusableKeyException(
                         Cause.UNKNOWN,
@@ -141,8 +141,21 @@ public final class KeySources {
         }
     }
 
-    private static ByteString decode(Map<String, String> data, String entry) {
-        return ByteString.copyFrom(Base64.getMimeDecoder().decode(data.getOrDefault(entry, "")));
+    private static byte[] decode(Map<String, String> data, String entry) {
+        return Base64.getMimeDecoder().decode(data.getOrDefault(entry, ""));
+    }
+
+    /** Returns a saved key without what an editor or a shell added to it. Any 32 bytes are a key as they are. */
+    static ByteString masterKey(byte[] saved) {
+        ByteString bytes = ByteString.copyFrom(saved);
+        if (saved.length <= DataKey.BYTES) {
+            return bytes;
+        }
+        ByteString text = ByteString.copyFromUtf8(UserText.value(saved));
+        if (UserText.isText(saved) && text.size() == DataKey.BYTES) {
+            return text;
+        }
+        return bytes.substring(DataKey.BYTES).toStringUtf8().isBlank() ? bytes.substring(0, DataKey.BYTES) : bytes;
     }
 
     /** The entry masterKey of a Secret. */
@@ -193,7 +206,7 @@ public final class KeySources {
                                     Cause.GONE,
                                     "Secret " + secret.name()
                                             + " does not exist; create it, with the volume's key of 32 bytes in the entry masterKey"));
-            ByteString present = decode(data, "masterKey");
+            ByteString present = masterKey(decode(data, "masterKey"));
             if (present.size() != DataKey.BYTES) {
                 // Not GONE: after a botched rotation, the memory of the nodes may have the only usable copy of the data
                 // key.
@@ -201,7 +214,7 @@ public final class KeySources {
                         Cause.UNKNOWN,
                         "masterKey of Secret " + secret.name() + " has " + present.size() + " bytes; it must have 32");
             }
-            return Stream.of(present, decode(data, "previousMasterKey"))
+            return Stream.of(present, masterKey(decode(data, "previousMasterKey")))
                     .filter(bytes -> bytes.size() == DataKey.BYTES)
                     .map(DataKey::new)
                     .toList();

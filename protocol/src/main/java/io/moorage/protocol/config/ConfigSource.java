@@ -3,7 +3,6 @@ package io.moorage.protocol.config;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.DurationText;
-import io.moorage.protocol.NumberText;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -143,8 +142,8 @@ public final class ConfigSource {
             return fallback;
         }
         try {
-            return NumberText.parseWhole(text, min, max);
-        } catch (NumberFormatException e) {
+            return WholeNumbers.parse(key, text, min, max);
+        } catch (IllegalArgumentException e) {
             problems.add(key + " " + e.getMessage());
             return fallback;
         }

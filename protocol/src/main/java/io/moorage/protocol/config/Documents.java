@@ -42,6 +42,7 @@ public final class Documents {
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
             .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+            .addModule(WholeNumbers.module())
             .build();
 
     private Documents() {}
@@ -115,17 +116,24 @@ public final class Documents {
         }
     }
 
-    /** Binds a mapping that {@link #readYaml} returned. */
-    public static <T> T bind(JsonNode document, Class<T> type, String source) throws InvalidException {
-        try {
-            return JSON.treeToValue(document, type);
-        } catch (JsonProcessingException e) {
-            throw new InvalidException(
-                    source + ": "
-                            + (e instanceof JsonMappingException mapping
-                                    ? describe(mapping, "the document")
-                                    : e.getOriginalMessage()),
-                    e);
+    /**
+     * As {@link #readYaml(String, String)}, and binds the document's mapping. Texts keep their spelling, also 007 and "no".
+     *
+     * @return null if there is no document
+     */
+    public static <T> @Nullable T readYaml(String text, Class<T> type, String source) throws IOException {
+        if (readYaml(text, source).isMissingNode()) {
+            return null;
+        }
+        try (JsonParser parser = YAML.createParser(text)) {
+            while (parser.nextToken() != null
+                    && parser.currentToken().isScalarValue()
+                    && parser.getText().isEmpty()) {
+                // An empty document.
+            }
+            return YAML.readValue(parser, type);
+        } catch (JsonMappingException e) {
+            throw new InvalidException(source + ": " + describe(e, "the document"), e);
         }
     }
 

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -71,6 +72,23 @@ public final class UserText {
             throw new NotTextException(source + ", line " + line + ", is not " + charset + " text; save it as UTF-8");
         }
         return decoded;
+    }
+
+    /** Whether {@link #decode} accepts the bytes. */
+    public static boolean isText(byte[] bytes) {
+        return !charsetOf(bytes)
+                .newDecoder()
+                .decode(ByteBuffer.wrap(bytes), CharBuffer.allocate(bytes.length), true)
+                .isError();
+    }
+
+    /** Returns a PEM text as parsers expect it: in UTF-8, without blanks around its lines. */
+    public static byte[] pem(byte[] bytes) {
+        return decodeLeniently(bytes)
+                .lines()
+                .map(line -> line.strip() + "\n")
+                .collect(Collectors.joining())
+                .getBytes(StandardCharsets.UTF_8);
     }
 
     /** As {@link #decode}, but malformed bytes become U+FFFD. For formats whose data is ASCII, and whose comments may be anything. */

@@ -13,8 +13,6 @@ import io.moorage.protocol.DurationText;
 import io.moorage.protocol.NumberText;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.NullMarked;
@@ -25,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * unit ({@code Bytes}, {@code Size}, {@code MiB}, {@code Seconds}, {@code Ms}) also takes a text with any unit of that kind, such as "10GB" or "7d".
  */
 @NullMarked
-final class WholeNumbers<T> extends JsonDeserializer<T> implements ContextualDeserializer {
+public final class WholeNumbers<T> extends JsonDeserializer<T> implements ContextualDeserializer {
     private final long max;
     private final LongFunction<T> box;
     private final @Nullable T absent;
@@ -69,43 +67,56 @@ final class WholeNumbers<T> extends JsonDeserializer<T> implements ContextualDes
         }
         try {
             return box.apply(
-                    isText ? fromText(text.strip()) : NumberText.whole(parser.getDecimalValue(), text, -max - 1, max));
-        } catch (IllegalArgumentException | ArithmeticException e) {
+                    isText
+                            ? parse(field, text, -max - 1, max)
+                            : NumberText.whole(parser.getDecimalValue(), text, -max - 1, max));
+        } catch (IllegalArgumentException e) {
             throw JsonMappingException.from(parser, e.getMessage(), e);
         }
     }
 
-    private long fromText(String text) {
-        if (text.chars().anyMatch(c -> Character.isLetter(c) || c == ':')) {
-            if (endsWithWord("Bytes") || endsWithWord("Size")) {
-                return inUnits(ByteSize.parse(text), 1, "bytes", text);
-            }
-            if (endsWithWord("MiB")) {
-                return inUnits(ByteSize.parse(text), 1 << 20, "MiB", text);
-            }
-            if (endsWithWord("Seconds")) {
-                return inUnits(DurationText.parse(text), ChronoUnit.SECONDS, "seconds", text);
-            }
-            if (endsWithWord("Ms")) {
-                return inUnits(DurationText.parse(text), ChronoUnit.MILLIS, "milliseconds", text);
-            }
+    /**
+     * Reads the text of a field, header or configuration key, in the unit that its name ends with.
+     *
+     * @throws IllegalArgumentException with a message for the user, which begins with the quoted text
+     */
+    public static long parse(String name, String text, long min, long max) {
+        if (text.chars().noneMatch(c -> Character.isLetter(c) || c == ':')) {
+            return NumberText.parseWhole(text, min, max);
         }
-        return NumberText.parseWhole(text, -max - 1, max);
+        long value;
+        if (endsWithWord(name, "Bytes") || endsWithWord(name, "Size") || name.endsWith("bytes-per-second")) {
+            value = bytes(text);
+        } else if (endsWithWord(name, "MiB")) {
+            value = divide(bytes(text), 1 << 20, "MiB", text);
+        } else if (endsWithWord(name, "Seconds")) {
+            value = divide(DurationText.parse(text).toNanos(), 1_000_000_000, "seconds", text);
+        } else if (endsWithWord(name, "Ms")) {
+            value = divide(DurationText.parse(text).toNanos(), 1_000_000, "milliseconds", text);
+        } else {
+            return NumberText.parseWhole(text, min, max);
+        }
+        return NumberText.whole(BigDecimal.valueOf(value), text, min, max);
     }
 
-    private boolean endsWithWord(String word) {
-        return field.endsWith(word) || ("_" + field).endsWith("_" + word.toLowerCase(Locale.ROOT));
+    private static boolean endsWithWord(String name, String word) {
+        return name.endsWith(word)
+                || ("_" + name.replace('-', '_').replace('.', '_')).endsWith("_" + word.toLowerCase(Locale.ROOT));
     }
 
-    private long inUnits(Duration amount, ChronoUnit unit, String name, String text) {
-        return inUnits(amount.toNanos(), unit.getDuration().toNanos(), name, text);
+    private static long bytes(String text) {
+        try {
+            return ByteSize.parse(text);
+        } catch (ArithmeticException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
     }
 
-    private long inUnits(long amount, long unit, String name, String text) {
+    private static long divide(long amount, long unit, String name, String text) {
         if (amount % unit != 0) {
             throw new IllegalArgumentException("'" + text + "' is not a whole number of " + name + "; write "
                     + amount / unit + " or " + (amount / unit + 1));
         }
-        return NumberText.whole(BigDecimal.valueOf(amount / unit), text, 0, max);
+        return amount / unit;
     }
 }

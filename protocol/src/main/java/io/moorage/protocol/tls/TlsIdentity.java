@@ -9,6 +9,7 @@ import io.grpc.util.AdvancedTlsX509TrustManager.Verification;
 import io.grpc.util.CertificateUtils;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.config.ConfigException;
+import io.moorage.protocol.config.UserText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -149,8 +150,8 @@ public final class TlsIdentity implements AutoCloseable {
     }
 
     private void reloadCertificate() throws IOException, GeneralSecurityException {
-        byte[] newCertificate = files.read("tls.crt");
-        byte[] newKey = files.read("tls.key");
+        byte[] newCertificate = UserText.pem(files.read("tls.crt"));
+        byte[] newKey = UserText.pem(files.read("tls.key"));
         if (Arrays.equals(newCertificate, certificateFile) && Arrays.equals(newKey, keyFile)) {
             return;
         }
@@ -185,7 +186,7 @@ public final class TlsIdentity implements AutoCloseable {
     private void reloadAuthorities() throws IOException, GeneralSecurityException {
         byte[] newAuthorities;
         try {
-            newAuthorities = files.read("ca.crt");
+            newAuthorities = UserText.pem(files.read("ca.crt"));
         } catch (NoSuchFileException e) {
             if (authorities.length == 0) {
                 return;

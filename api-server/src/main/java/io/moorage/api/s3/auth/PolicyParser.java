@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
+import io.moorage.protocol.config.UserText;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -80,7 +81,7 @@ final class PolicyParser {
         }
         JsonNode document;
         try {
-            document = JSON.readTree(json);
+            document = JSON.readTree(UserText.value(json.getBytes(StandardCharsets.UTF_8)));
         } catch (JsonProcessingException e) {
             throw malformed(S3ErrorCode.MALFORMED_POLICY.message() + ": " + e.getOriginalMessage());
         }

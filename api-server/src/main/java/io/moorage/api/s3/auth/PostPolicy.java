@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import java.nio.charset.StandardCharsets;
+import io.moorage.protocol.config.UserText;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -59,7 +59,7 @@ public record PostPolicy(Instant expiration, List<FieldCondition> conditions, lo
     public static PostPolicy parse(String base64) {
         JsonNode document;
         try {
-            String json = new String(Base64.getMimeDecoder().decode(base64), StandardCharsets.UTF_8);
+            String json = UserText.value(Base64.getMimeDecoder().decode(base64));
             document = PolicyParser.JSON.readTree(json);
         } catch (JsonProcessingException | IllegalArgumentException e) {
             throw invalid("Invalid Policy: Invalid JSON.");
@@ -88,14 +88,17 @@ public record PostPolicy(Instant expiration, List<FieldCondition> conditions, lo
         return new PostPolicy(expiration, List.copyOf(fields), range[0], range[1]);
     }
 
+    private static boolean isWholeNumber(JsonNode value) {
+        return value.canConvertToLong() && value.canConvertToExactIntegral()
+                || value.asText().matches("\\d{1,18}");
+    }
+
     private static void add(JsonNode condition, List<FieldCondition> fields, long[] range) {
         String kind = lower(condition.get(0).asText());
         String field = condition.get(1).asText();
         switch (kind) {
             case "content-length-range" -> {
-                if (!condition.get(1).canConvertToLong() && !field.matches("\\d{1,18}")
-                        || !condition.get(2).canConvertToLong()
-                                && !condition.get(2).asText().matches("\\d{1,18}")) {
+                if (!isWholeNumber(condition.get(1)) || !isWholeNumber(condition.get(2))) {
                     throw invalid("Invalid Policy: Invalid content-length-range: " + condition);
                 }
                 range[0] = Math.max(range[0], condition.get(1).asLong());

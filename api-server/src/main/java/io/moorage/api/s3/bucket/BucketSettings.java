@@ -23,10 +23,10 @@ import io.moorage.crds.S3SettingsBuilder;
 import io.moorage.crds.SiteTypes.ReplicateTo;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpecBuilder;
+import io.moorage.protocol.config.UserText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -296,7 +296,12 @@ public final class BucketSettings {
     }
 
     public void putPolicy(S3Exchange exchange, Bucket bucket) throws IOException {
-        String json = new String(exchange.document(BucketPolicy.MAX_BYTES), StandardCharsets.UTF_8);
+        String json;
+        try {
+            json = UserText.decode(exchange.document(BucketPolicy.MAX_BYTES), "The policy");
+        } catch (UserText.NotTextException e) {
+            throw new S3Exception(S3ErrorCode.MALFORMED_POLICY, e.getMessage());
+        }
         BucketPolicy policy = BucketPolicy.parse(json, bucket.name());
         boolean blocksPublic = bucket.publicAccessBlock()
                 .filter(PublicAccessBlock::blockPublicPolicy)

@@ -1,0 +1,36 @@
+package io.moorage.cli.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Files with credentials as people save them. */
+class AccessKeyTest {
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+    void readsWhatEditorsSave(Charset charset) throws IOException {
+        String text =
+                "\uFEFF[default] # Müller\r\nAWS_ACCESS_KEY_ID=id ; old\r\naws_secret_access_key = \"a/b=\" \r\n\r\n";
+        assertThat(AccessKey.read(Files.writeString(directory.resolve("credentials"), text, charset)))
+                .isEqualTo(new AccessKey("id", "a/b="));
+    }
+
+    @Test
+    void refusesTwoKeysInOneProfile() throws IOException {
+        Path file = Files.writeString(
+                directory.resolve("credentials"),
+                "[default]\naws_access_key_id = a\n[default]\naws_access_key_id = b\n");
+        assertThatThrownBy(() -> AccessKey.read(file)).hasMessageContaining("two values of aws_access_key_id");
+    }
+}
