@@ -68,11 +68,14 @@ spec:
                 description: "Which backup to restore, and which part of it."
                 properties:
                   at:
-                    description: "Time of the wanted state in RFC 3339, such as 2026-12-24T18:00:00Z. The latest backup that is not newer is restored. If omitted, the latest."
+                    description: "Time of the wanted state in RFC 3339, such as 2026-12-24T18:00:00Z. The latest backup that is not newer is restored. If omitted, the latest. Must be a time that exists, with at most 9 decimals."
                     maxLength: 40
                     minLength: 1
                     pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$"
                     type: string
+                    x-kubernetes-validations:
+                    - message: "must be a time that exists, with at most 9 decimals"
+                      rule: "self.matches(r'^([0-9]{4}-((0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)|([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29)T((([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]|23:59:60)([.][0-9]{1,9})?|24:00:00([.]0{1,9})?)(Z|[+-]((0[0-9]|1[0-7]):[0-5][0-9]|18:00))$')"
                   prefix:
                     description: "Only entries whose keys begin with this are restored, such as docs/."
                     maxLength: 1024
@@ -347,6 +350,9 @@ spec:
                     minLength: 1
                     pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$"
                     type: string
+                    x-kubernetes-validations:
+                    - message: "must be a time that exists, with at most 9 decimals"
+                      rule: "self.matches(r'^([0-9]{4}-((0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)|([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29)T((([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]|23:59:60)([.][0-9]{1,9})?|24:00:00([.]0{1,9})?)(Z|[+-]((0[0-9]|1[0-7]):[0-5][0-9]|18:00))$')"
                   prefix:
                     maxLength: 1024
                     type: string

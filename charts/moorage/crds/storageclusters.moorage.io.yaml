@@ -179,6 +179,8 @@ spec:
                                           type: array
                                       type: object
                                     weight:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 type: array
@@ -281,6 +283,8 @@ spec:
                                           type: string
                                       type: object
                                     weight:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 type: array
@@ -408,6 +412,8 @@ spec:
                                           type: string
                                       type: object
                                     weight:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 type: array
@@ -540,9 +546,13 @@ spec:
                               type: array
                             maxSkew:
                               description: Maximal difference between the numbers of pods in two domains.
+                              maximum: 2147483647
+                              minimum: -2147483648
                               type: integer
                             minDomains:
                               description: Minimal number of domains.
+                              maximum: 2147483647
+                              minimum: -2147483648
                               type: integer
                             nodeAffinityPolicy:
                               description: Honor or Ignore the pod's node affinity when domains are counted.
@@ -656,7 +666,7 @@ spec:
                                                 anyOf:
                                                 - type: integer
                                                 - type: string
-                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                 x-kubernetes-int-or-string: true
                                               resource:
                                                 type: string
@@ -731,6 +741,8 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
@@ -749,6 +761,8 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
@@ -781,6 +795,8 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
@@ -799,6 +815,8 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
@@ -816,10 +834,14 @@ spec:
                                           type: array
                                       type: object
                                     failureThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     grpc:
                                       properties:
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         service:
                                           type: string
@@ -843,16 +865,24 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
                                       type: object
                                     initialDelaySeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     periodSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     successThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     tcpSocket:
                                       properties:
@@ -862,12 +892,16 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
                                       type: integer
                                     timeoutSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 name:
@@ -876,10 +910,14 @@ spec:
                                   items:
                                     properties:
                                       containerPort:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       hostIP:
                                         type: string
                                       hostPort:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       name:
                                         type: string
@@ -897,10 +935,14 @@ spec:
                                           type: array
                                       type: object
                                     failureThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     grpc:
                                       properties:
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         service:
                                           type: string
@@ -924,16 +966,24 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
                                       type: object
                                     initialDelaySeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     periodSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     successThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     tcpSocket:
                                       properties:
@@ -943,12 +993,16 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
                                       type: integer
                                     timeoutSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 resizePolicy:
@@ -977,7 +1031,7 @@ spec:
                                         anyOf:
                                         - type: integer
                                         - type: string
-                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                         x-kubernetes-int-or-string: true
                                       description: "Maximal use of the container, such as memory: 2Gi."
                                       type: object
@@ -986,7 +1040,7 @@ spec:
                                         anyOf:
                                         - type: integer
                                         - type: string
-                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                         x-kubernetes-int-or-string: true
                                       description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                                       type: object
@@ -1004,6 +1058,8 @@ spec:
                                             type: string
                                           values:
                                             items:
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               type: integer
                                             type: array
                                         type: object
@@ -1083,10 +1139,14 @@ spec:
                                           type: array
                                       type: object
                                     failureThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     grpc:
                                       properties:
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         service:
                                           type: string
@@ -1110,16 +1170,24 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
                                       type: object
                                     initialDelaySeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     periodSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     successThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     tcpSocket:
                                       properties:
@@ -1129,12 +1197,16 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
                                       type: integer
                                     timeoutSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 stdin:
@@ -1283,7 +1355,7 @@ spec:
                                                 anyOf:
                                                 - type: integer
                                                 - type: string
-                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                 x-kubernetes-int-or-string: true
                                               resource:
                                                 type: string
@@ -1358,6 +1430,8 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
@@ -1376,6 +1450,8 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
@@ -1408,6 +1484,8 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
@@ -1426,6 +1504,8 @@ spec:
                                               anyOf:
                                               - type: integer
                                               - type: string
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
@@ -1443,10 +1523,14 @@ spec:
                                           type: array
                                       type: object
                                     failureThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     grpc:
                                       properties:
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         service:
                                           type: string
@@ -1470,16 +1554,24 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
                                       type: object
                                     initialDelaySeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     periodSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     successThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     tcpSocket:
                                       properties:
@@ -1489,12 +1581,16 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
                                       type: integer
                                     timeoutSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 name:
@@ -1503,10 +1599,14 @@ spec:
                                   items:
                                     properties:
                                       containerPort:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       hostIP:
                                         type: string
                                       hostPort:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       name:
                                         type: string
@@ -1524,10 +1624,14 @@ spec:
                                           type: array
                                       type: object
                                     failureThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     grpc:
                                       properties:
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         service:
                                           type: string
@@ -1551,16 +1655,24 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
                                       type: object
                                     initialDelaySeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     periodSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     successThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     tcpSocket:
                                       properties:
@@ -1570,12 +1682,16 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
                                       type: integer
                                     timeoutSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 resizePolicy:
@@ -1604,7 +1720,7 @@ spec:
                                         anyOf:
                                         - type: integer
                                         - type: string
-                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                         x-kubernetes-int-or-string: true
                                       description: "Maximal use of the container, such as memory: 2Gi."
                                       type: object
@@ -1613,7 +1729,7 @@ spec:
                                         anyOf:
                                         - type: integer
                                         - type: string
-                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                         x-kubernetes-int-or-string: true
                                       description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                                       type: object
@@ -1631,6 +1747,8 @@ spec:
                                             type: string
                                           values:
                                             items:
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               type: integer
                                             type: array
                                         type: object
@@ -1710,10 +1828,14 @@ spec:
                                           type: array
                                       type: object
                                     failureThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     grpc:
                                       properties:
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         service:
                                           type: string
@@ -1737,16 +1859,24 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
                                       type: object
                                     initialDelaySeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     periodSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     successThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     tcpSocket:
                                       properties:
@@ -1756,12 +1886,16 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
                                       type: integer
                                     timeoutSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 stdin:
@@ -1905,6 +2039,8 @@ spec:
                                     fsType:
                                       type: string
                                     partition:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     readOnly:
                                       type: boolean
@@ -1972,6 +2108,8 @@ spec:
                                 configMap:
                                   properties:
                                     defaultMode:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     items:
                                       items:
@@ -1979,6 +2117,8 @@ spec:
                                           key:
                                             type: string
                                           mode:
+                                            maximum: 2147483647
+                                            minimum: -2147483648
                                             type: integer
                                           path:
                                             type: string
@@ -2010,6 +2150,8 @@ spec:
                                 downwardAPI:
                                   properties:
                                     defaultMode:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     items:
                                       items:
@@ -2022,6 +2164,8 @@ spec:
                                                 type: string
                                             type: object
                                           mode:
+                                            maximum: 2147483647
+                                            minimum: -2147483648
                                             type: integer
                                           path:
                                             type: string
@@ -2033,7 +2177,7 @@ spec:
                                                 anyOf:
                                                 - type: integer
                                                 - type: string
-                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                 x-kubernetes-int-or-string: true
                                               resource:
                                                 type: string
@@ -2049,7 +2193,7 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 ephemeral:
@@ -2160,7 +2304,7 @@ spec:
                                                     anyOf:
                                                     - type: integer
                                                     - type: string
-                                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                     x-kubernetes-int-or-string: true
                                                   description: "Maximal use of the container, such as memory: 2Gi."
                                                   type: object
@@ -2169,7 +2313,7 @@ spec:
                                                     anyOf:
                                                     - type: integer
                                                     - type: string
-                                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                     x-kubernetes-int-or-string: true
                                                   description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                                                   type: object
@@ -2210,6 +2354,8 @@ spec:
                                     fsType:
                                       type: string
                                     lun:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     readOnly:
                                       type: boolean
@@ -2252,6 +2398,8 @@ spec:
                                     fsType:
                                       type: string
                                     partition:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     pdName:
                                       type: string
@@ -2305,6 +2453,8 @@ spec:
                                     iscsiInterface:
                                       type: string
                                     lun:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     portals:
                                       items:
@@ -2357,6 +2507,8 @@ spec:
                                 projected:
                                   properties:
                                     defaultMode:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     sources:
                                       items:
@@ -2400,6 +2552,8 @@ spec:
                                                     key:
                                                       type: string
                                                     mode:
+                                                      maximum: 2147483647
+                                                      minimum: -2147483648
                                                       type: integer
                                                     path:
                                                       type: string
@@ -2423,6 +2577,8 @@ spec:
                                                           type: string
                                                       type: object
                                                     mode:
+                                                      maximum: 2147483647
+                                                      minimum: -2147483648
                                                       type: integer
                                                     path:
                                                       type: string
@@ -2434,7 +2590,7 @@ spec:
                                                           anyOf:
                                                           - type: integer
                                                           - type: string
-                                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                           x-kubernetes-int-or-string: true
                                                         resource:
                                                           type: string
@@ -2453,6 +2609,8 @@ spec:
                                               keyType:
                                                 type: string
                                               maxExpirationSeconds:
+                                                maximum: 2147483647
+                                                minimum: -2147483648
                                                 type: integer
                                               signerName:
                                                 type: string
@@ -2465,6 +2623,8 @@ spec:
                                                     key:
                                                       type: string
                                                     mode:
+                                                      maximum: 2147483647
+                                                      minimum: -2147483648
                                                       type: integer
                                                     path:
                                                       type: string
@@ -2555,6 +2715,8 @@ spec:
                                 secret:
                                   properties:
                                     defaultMode:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     items:
                                       items:
@@ -2562,6 +2724,8 @@ spec:
                                           key:
                                             type: string
                                           mode:
+                                            maximum: 2147483647
+                                            minimum: -2147483648
                                             type: integer
                                           path:
                                             type: string
@@ -2637,7 +2801,7 @@ spec:
                           anyOf:
                           - type: integer
                           - type: string
-                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                           x-kubernetes-int-or-string: true
                         description: "Maximal use of the container, such as memory: 2Gi."
                         type: object
@@ -2646,7 +2810,7 @@ spec:
                           anyOf:
                           - type: integer
                           - type: string
-                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                           x-kubernetes-int-or-string: true
                         description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                         type: object
@@ -2934,6 +3098,8 @@ spec:
                                       type: array
                                   type: object
                                 weight:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             type: array
@@ -3036,6 +3202,8 @@ spec:
                                       type: string
                                   type: object
                                 weight:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             type: array
@@ -3163,6 +3331,8 @@ spec:
                                       type: string
                                   type: object
                                 weight:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             type: array
@@ -3295,9 +3465,13 @@ spec:
                           type: array
                         maxSkew:
                           description: Maximal difference between the numbers of pods in two domains.
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         minDomains:
                           description: Minimal number of domains.
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         nodeAffinityPolicy:
                           description: Honor or Ignore the pod's node affinity when domains are counted.
@@ -3411,7 +3585,7 @@ spec:
                                             anyOf:
                                             - type: integer
                                             - type: string
-                                            pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                            pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                             x-kubernetes-int-or-string: true
                                           resource:
                                             type: string
@@ -3486,6 +3660,8 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
@@ -3504,6 +3680,8 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
@@ -3536,6 +3714,8 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
@@ -3554,6 +3734,8 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
@@ -3571,10 +3753,14 @@ spec:
                                       type: array
                                   type: object
                                 failureThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 grpc:
                                   properties:
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     service:
                                       type: string
@@ -3598,16 +3784,24 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
                                   type: object
                                 initialDelaySeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 periodSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 successThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 tcpSocket:
                                   properties:
@@ -3617,12 +3811,16 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
                                   type: integer
                                 timeoutSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             name:
@@ -3631,10 +3829,14 @@ spec:
                               items:
                                 properties:
                                   containerPort:
+                                    maximum: 2147483647
+                                    minimum: -2147483648
                                     type: integer
                                   hostIP:
                                     type: string
                                   hostPort:
+                                    maximum: 2147483647
+                                    minimum: -2147483648
                                     type: integer
                                   name:
                                     type: string
@@ -3652,10 +3854,14 @@ spec:
                                       type: array
                                   type: object
                                 failureThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 grpc:
                                   properties:
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     service:
                                       type: string
@@ -3679,16 +3885,24 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
                                   type: object
                                 initialDelaySeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 periodSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 successThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 tcpSocket:
                                   properties:
@@ -3698,12 +3912,16 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
                                   type: integer
                                 timeoutSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             resizePolicy:
@@ -3732,7 +3950,7 @@ spec:
                                     anyOf:
                                     - type: integer
                                     - type: string
-                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                     x-kubernetes-int-or-string: true
                                   description: "Maximal use of the container, such as memory: 2Gi."
                                   type: object
@@ -3741,7 +3959,7 @@ spec:
                                     anyOf:
                                     - type: integer
                                     - type: string
-                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                     x-kubernetes-int-or-string: true
                                   description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                                   type: object
@@ -3759,6 +3977,8 @@ spec:
                                         type: string
                                       values:
                                         items:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         type: array
                                     type: object
@@ -3838,10 +4058,14 @@ spec:
                                       type: array
                                   type: object
                                 failureThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 grpc:
                                   properties:
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     service:
                                       type: string
@@ -3865,16 +4089,24 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
                                   type: object
                                 initialDelaySeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 periodSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 successThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 tcpSocket:
                                   properties:
@@ -3884,12 +4116,16 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
                                   type: integer
                                 timeoutSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             stdin:
@@ -4038,7 +4274,7 @@ spec:
                                             anyOf:
                                             - type: integer
                                             - type: string
-                                            pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                            pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                             x-kubernetes-int-or-string: true
                                           resource:
                                             type: string
@@ -4113,6 +4349,8 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
@@ -4131,6 +4369,8 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
@@ -4163,6 +4403,8 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
@@ -4181,6 +4423,8 @@ spec:
                                           anyOf:
                                           - type: integer
                                           - type: string
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
@@ -4198,10 +4442,14 @@ spec:
                                       type: array
                                   type: object
                                 failureThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 grpc:
                                   properties:
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     service:
                                       type: string
@@ -4225,16 +4473,24 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
                                   type: object
                                 initialDelaySeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 periodSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 successThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 tcpSocket:
                                   properties:
@@ -4244,12 +4500,16 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
                                   type: integer
                                 timeoutSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             name:
@@ -4258,10 +4518,14 @@ spec:
                               items:
                                 properties:
                                   containerPort:
+                                    maximum: 2147483647
+                                    minimum: -2147483648
                                     type: integer
                                   hostIP:
                                     type: string
                                   hostPort:
+                                    maximum: 2147483647
+                                    minimum: -2147483648
                                     type: integer
                                   name:
                                     type: string
@@ -4279,10 +4543,14 @@ spec:
                                       type: array
                                   type: object
                                 failureThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 grpc:
                                   properties:
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     service:
                                       type: string
@@ -4306,16 +4574,24 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
                                   type: object
                                 initialDelaySeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 periodSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 successThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 tcpSocket:
                                   properties:
@@ -4325,12 +4601,16 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
                                   type: integer
                                 timeoutSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             resizePolicy:
@@ -4359,7 +4639,7 @@ spec:
                                     anyOf:
                                     - type: integer
                                     - type: string
-                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                     x-kubernetes-int-or-string: true
                                   description: "Maximal use of the container, such as memory: 2Gi."
                                   type: object
@@ -4368,7 +4648,7 @@ spec:
                                     anyOf:
                                     - type: integer
                                     - type: string
-                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                     x-kubernetes-int-or-string: true
                                   description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                                   type: object
@@ -4386,6 +4666,8 @@ spec:
                                         type: string
                                       values:
                                         items:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         type: array
                                     type: object
@@ -4465,10 +4747,14 @@ spec:
                                       type: array
                                   type: object
                                 failureThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 grpc:
                                   properties:
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     service:
                                       type: string
@@ -4492,16 +4778,24 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
                                   type: object
                                 initialDelaySeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 periodSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 successThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 tcpSocket:
                                   properties:
@@ -4511,12 +4805,16 @@ spec:
                                       anyOf:
                                       - type: integer
                                       - type: string
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
                                   type: integer
                                 timeoutSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             stdin:
@@ -4660,6 +4958,8 @@ spec:
                                 fsType:
                                   type: string
                                 partition:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 readOnly:
                                   type: boolean
@@ -4727,6 +5027,8 @@ spec:
                             configMap:
                               properties:
                                 defaultMode:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 items:
                                   items:
@@ -4734,6 +5036,8 @@ spec:
                                       key:
                                         type: string
                                       mode:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       path:
                                         type: string
@@ -4765,6 +5069,8 @@ spec:
                             downwardAPI:
                               properties:
                                 defaultMode:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 items:
                                   items:
@@ -4777,6 +5083,8 @@ spec:
                                             type: string
                                         type: object
                                       mode:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       path:
                                         type: string
@@ -4788,7 +5096,7 @@ spec:
                                             anyOf:
                                             - type: integer
                                             - type: string
-                                            pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                            pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                             x-kubernetes-int-or-string: true
                                           resource:
                                             type: string
@@ -4804,7 +5112,7 @@ spec:
                                   anyOf:
                                   - type: integer
                                   - type: string
-                                  pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                  pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                   x-kubernetes-int-or-string: true
                               type: object
                             ephemeral:
@@ -4915,7 +5223,7 @@ spec:
                                                 anyOf:
                                                 - type: integer
                                                 - type: string
-                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                 x-kubernetes-int-or-string: true
                                               description: "Maximal use of the container, such as memory: 2Gi."
                                               type: object
@@ -4924,7 +5232,7 @@ spec:
                                                 anyOf:
                                                 - type: integer
                                                 - type: string
-                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                 x-kubernetes-int-or-string: true
                                               description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                                               type: object
@@ -4965,6 +5273,8 @@ spec:
                                 fsType:
                                   type: string
                                 lun:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 readOnly:
                                   type: boolean
@@ -5007,6 +5317,8 @@ spec:
                                 fsType:
                                   type: string
                                 partition:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 pdName:
                                   type: string
@@ -5060,6 +5372,8 @@ spec:
                                 iscsiInterface:
                                   type: string
                                 lun:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 portals:
                                   items:
@@ -5112,6 +5426,8 @@ spec:
                             projected:
                               properties:
                                 defaultMode:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 sources:
                                   items:
@@ -5155,6 +5471,8 @@ spec:
                                                 key:
                                                   type: string
                                                 mode:
+                                                  maximum: 2147483647
+                                                  minimum: -2147483648
                                                   type: integer
                                                 path:
                                                   type: string
@@ -5178,6 +5496,8 @@ spec:
                                                       type: string
                                                   type: object
                                                 mode:
+                                                  maximum: 2147483647
+                                                  minimum: -2147483648
                                                   type: integer
                                                 path:
                                                   type: string
@@ -5189,7 +5509,7 @@ spec:
                                                       anyOf:
                                                       - type: integer
                                                       - type: string
-                                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                       x-kubernetes-int-or-string: true
                                                     resource:
                                                       type: string
@@ -5208,6 +5528,8 @@ spec:
                                           keyType:
                                             type: string
                                           maxExpirationSeconds:
+                                            maximum: 2147483647
+                                            minimum: -2147483648
                                             type: integer
                                           signerName:
                                             type: string
@@ -5220,6 +5542,8 @@ spec:
                                                 key:
                                                   type: string
                                                 mode:
+                                                  maximum: 2147483647
+                                                  minimum: -2147483648
                                                   type: integer
                                                 path:
                                                   type: string
@@ -5310,6 +5634,8 @@ spec:
                             secret:
                               properties:
                                 defaultMode:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 items:
                                   items:
@@ -5317,6 +5643,8 @@ spec:
                                       key:
                                         type: string
                                       mode:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       path:
                                         type: string
@@ -5401,7 +5729,7 @@ spec:
                       anyOf:
                       - type: integer
                       - type: string
-                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                       x-kubernetes-int-or-string: true
                     description: "Maximal use of the container, such as memory: 2Gi."
                     type: object
@@ -5410,7 +5738,7 @@ spec:
                       anyOf:
                       - type: integer
                       - type: string
-                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                       x-kubernetes-int-or-string: true
                     description: "Resources reserved for the container, such as cpu: 500m. If omitted, equal to limits."
                     type: object
@@ -6281,6 +6609,8 @@ spec:
                                           type: array
                                       type: object
                                     weight:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 type: array
@@ -6382,6 +6712,8 @@ spec:
                                           type: string
                                       type: object
                                     weight:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 type: array
@@ -6508,6 +6840,8 @@ spec:
                                           type: string
                                       type: object
                                     weight:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 type: array
@@ -6628,8 +6962,12 @@ spec:
                                 type: string
                               type: array
                             maxSkew:
+                              maximum: 2147483647
+                              minimum: -2147483648
                               type: integer
                             minDomains:
+                              maximum: 2147483647
+                              minimum: -2147483648
                               type: integer
                             nodeAffinityPolicy:
                               type: string
@@ -6729,7 +7067,7 @@ spec:
                                               containerName:
                                                 type: string
                                               divisor:
-                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                 x-kubernetes-int-or-string: true
                                               resource:
                                                 type: string
@@ -6801,6 +7139,8 @@ spec:
                                             path:
                                               type: string
                                             port:
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
@@ -6816,6 +7156,8 @@ spec:
                                             host:
                                               type: string
                                             port:
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
@@ -6845,6 +7187,8 @@ spec:
                                             path:
                                               type: string
                                             port:
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
@@ -6860,6 +7204,8 @@ spec:
                                             host:
                                               type: string
                                             port:
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
@@ -6877,10 +7223,14 @@ spec:
                                           type: array
                                       type: object
                                     failureThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     grpc:
                                       properties:
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         service:
                                           type: string
@@ -6901,28 +7251,40 @@ spec:
                                         path:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
                                       type: object
                                     initialDelaySeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     periodSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     successThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     tcpSocket:
                                       properties:
                                         host:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
                                       type: integer
                                     timeoutSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 name:
@@ -6931,10 +7293,14 @@ spec:
                                   items:
                                     properties:
                                       containerPort:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       hostIP:
                                         type: string
                                       hostPort:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       name:
                                         type: string
@@ -6952,10 +7318,14 @@ spec:
                                           type: array
                                       type: object
                                     failureThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     grpc:
                                       properties:
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         service:
                                           type: string
@@ -6976,28 +7346,40 @@ spec:
                                         path:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
                                       type: object
                                     initialDelaySeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     periodSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     successThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     tcpSocket:
                                       properties:
                                         host:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
                                       type: integer
                                     timeoutSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 resizePolicy:
@@ -7022,12 +7404,12 @@ spec:
                                       type: array
                                     limits:
                                       additionalProperties:
-                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                         x-kubernetes-int-or-string: true
                                       type: object
                                     requests:
                                       additionalProperties:
-                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                         x-kubernetes-int-or-string: true
                                       type: object
                                   type: object
@@ -7044,6 +7426,8 @@ spec:
                                             type: string
                                           values:
                                             items:
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               type: integer
                                             type: array
                                         type: object
@@ -7123,10 +7507,14 @@ spec:
                                           type: array
                                       type: object
                                     failureThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     grpc:
                                       properties:
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         service:
                                           type: string
@@ -7147,28 +7535,40 @@ spec:
                                         path:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
                                       type: object
                                     initialDelaySeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     periodSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     successThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     tcpSocket:
                                       properties:
                                         host:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
                                       type: integer
                                     timeoutSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 stdin:
@@ -7311,7 +7711,7 @@ spec:
                                               containerName:
                                                 type: string
                                               divisor:
-                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                 x-kubernetes-int-or-string: true
                                               resource:
                                                 type: string
@@ -7383,6 +7783,8 @@ spec:
                                             path:
                                               type: string
                                             port:
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
@@ -7398,6 +7800,8 @@ spec:
                                             host:
                                               type: string
                                             port:
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
@@ -7427,6 +7831,8 @@ spec:
                                             path:
                                               type: string
                                             port:
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                             scheme:
@@ -7442,6 +7848,8 @@ spec:
                                             host:
                                               type: string
                                             port:
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               pattern: "^[-a-z0-9]{1,15}$"
                                               x-kubernetes-int-or-string: true
                                           type: object
@@ -7459,10 +7867,14 @@ spec:
                                           type: array
                                       type: object
                                     failureThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     grpc:
                                       properties:
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         service:
                                           type: string
@@ -7483,28 +7895,40 @@ spec:
                                         path:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
                                       type: object
                                     initialDelaySeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     periodSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     successThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     tcpSocket:
                                       properties:
                                         host:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
                                       type: integer
                                     timeoutSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 name:
@@ -7513,10 +7937,14 @@ spec:
                                   items:
                                     properties:
                                       containerPort:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       hostIP:
                                         type: string
                                       hostPort:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       name:
                                         type: string
@@ -7534,10 +7962,14 @@ spec:
                                           type: array
                                       type: object
                                     failureThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     grpc:
                                       properties:
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         service:
                                           type: string
@@ -7558,28 +7990,40 @@ spec:
                                         path:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
                                       type: object
                                     initialDelaySeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     periodSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     successThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     tcpSocket:
                                       properties:
                                         host:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
                                       type: integer
                                     timeoutSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 resizePolicy:
@@ -7604,12 +8048,12 @@ spec:
                                       type: array
                                     limits:
                                       additionalProperties:
-                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                         x-kubernetes-int-or-string: true
                                       type: object
                                     requests:
                                       additionalProperties:
-                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                        pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                         x-kubernetes-int-or-string: true
                                       type: object
                                   type: object
@@ -7626,6 +8070,8 @@ spec:
                                             type: string
                                           values:
                                             items:
+                                              maximum: 2147483647
+                                              minimum: -2147483648
                                               type: integer
                                             type: array
                                         type: object
@@ -7705,10 +8151,14 @@ spec:
                                           type: array
                                       type: object
                                     failureThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     grpc:
                                       properties:
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         service:
                                           type: string
@@ -7729,28 +8179,40 @@ spec:
                                         path:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
                                           type: string
                                       type: object
                                     initialDelaySeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     periodSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     successThreshold:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     tcpSocket:
                                       properties:
                                         host:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
                                     terminationGracePeriodSeconds:
                                       type: integer
                                     timeoutSeconds:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   type: object
                                 stdin:
@@ -7889,6 +8351,8 @@ spec:
                                     fsType:
                                       type: string
                                     partition:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     readOnly:
                                       type: boolean
@@ -7956,6 +8420,8 @@ spec:
                                 configMap:
                                   properties:
                                     defaultMode:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     items:
                                       items:
@@ -7963,6 +8429,8 @@ spec:
                                           key:
                                             type: string
                                           mode:
+                                            maximum: 2147483647
+                                            minimum: -2147483648
                                             type: integer
                                           path:
                                             type: string
@@ -7994,6 +8462,8 @@ spec:
                                 downwardAPI:
                                   properties:
                                     defaultMode:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     items:
                                       items:
@@ -8006,6 +8476,8 @@ spec:
                                                 type: string
                                             type: object
                                           mode:
+                                            maximum: 2147483647
+                                            minimum: -2147483648
                                             type: integer
                                           path:
                                             type: string
@@ -8014,7 +8486,7 @@ spec:
                                               containerName:
                                                 type: string
                                               divisor:
-                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                 x-kubernetes-int-or-string: true
                                               resource:
                                                 type: string
@@ -8027,7 +8499,7 @@ spec:
                                     medium:
                                       type: string
                                     sizeLimit:
-                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 ephemeral:
@@ -8135,12 +8607,12 @@ spec:
                                               properties:
                                                 limits:
                                                   additionalProperties:
-                                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                     x-kubernetes-int-or-string: true
                                                   type: object
                                                 requests:
                                                   additionalProperties:
-                                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                     x-kubernetes-int-or-string: true
                                                   type: object
                                               type: object
@@ -8180,6 +8652,8 @@ spec:
                                     fsType:
                                       type: string
                                     lun:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     readOnly:
                                       type: boolean
@@ -8222,6 +8696,8 @@ spec:
                                     fsType:
                                       type: string
                                     partition:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     pdName:
                                       type: string
@@ -8275,6 +8751,8 @@ spec:
                                     iscsiInterface:
                                       type: string
                                     lun:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     portals:
                                       items:
@@ -8327,6 +8805,8 @@ spec:
                                 projected:
                                   properties:
                                     defaultMode:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     sources:
                                       items:
@@ -8370,6 +8850,8 @@ spec:
                                                     key:
                                                       type: string
                                                     mode:
+                                                      maximum: 2147483647
+                                                      minimum: -2147483648
                                                       type: integer
                                                     path:
                                                       type: string
@@ -8393,6 +8875,8 @@ spec:
                                                           type: string
                                                       type: object
                                                     mode:
+                                                      maximum: 2147483647
+                                                      minimum: -2147483648
                                                       type: integer
                                                     path:
                                                       type: string
@@ -8401,7 +8885,7 @@ spec:
                                                         containerName:
                                                           type: string
                                                         divisor:
-                                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                           x-kubernetes-int-or-string: true
                                                         resource:
                                                           type: string
@@ -8420,6 +8904,8 @@ spec:
                                               keyType:
                                                 type: string
                                               maxExpirationSeconds:
+                                                maximum: 2147483647
+                                                minimum: -2147483648
                                                 type: integer
                                               signerName:
                                                 type: string
@@ -8432,6 +8918,8 @@ spec:
                                                     key:
                                                       type: string
                                                     mode:
+                                                      maximum: 2147483647
+                                                      minimum: -2147483648
                                                       type: integer
                                                     path:
                                                       type: string
@@ -8522,6 +9010,8 @@ spec:
                                 secret:
                                   properties:
                                     defaultMode:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     items:
                                       items:
@@ -8529,6 +9019,8 @@ spec:
                                           key:
                                             type: string
                                           mode:
+                                            maximum: 2147483647
+                                            minimum: -2147483648
                                             type: integer
                                           path:
                                             type: string
@@ -8598,12 +9090,12 @@ spec:
                         type: array
                       limits:
                         additionalProperties:
-                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                           x-kubernetes-int-or-string: true
                         type: object
                       requests:
                         additionalProperties:
-                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                          pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                           x-kubernetes-int-or-string: true
                         type: object
                     type: object
@@ -8853,6 +9345,8 @@ spec:
                                       type: array
                                   type: object
                                 weight:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             type: array
@@ -8954,6 +9448,8 @@ spec:
                                       type: string
                                   type: object
                                 weight:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             type: array
@@ -9080,6 +9576,8 @@ spec:
                                       type: string
                                   type: object
                                 weight:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             type: array
@@ -9200,8 +9698,12 @@ spec:
                             type: string
                           type: array
                         maxSkew:
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         minDomains:
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         nodeAffinityPolicy:
                           type: string
@@ -9301,7 +9803,7 @@ spec:
                                           containerName:
                                             type: string
                                           divisor:
-                                            pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                            pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                             x-kubernetes-int-or-string: true
                                           resource:
                                             type: string
@@ -9373,6 +9875,8 @@ spec:
                                         path:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
@@ -9388,6 +9892,8 @@ spec:
                                         host:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
@@ -9417,6 +9923,8 @@ spec:
                                         path:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
@@ -9432,6 +9940,8 @@ spec:
                                         host:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
@@ -9449,10 +9959,14 @@ spec:
                                       type: array
                                   type: object
                                 failureThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 grpc:
                                   properties:
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     service:
                                       type: string
@@ -9473,28 +9987,40 @@ spec:
                                     path:
                                       type: string
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
                                   type: object
                                 initialDelaySeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 periodSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 successThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 tcpSocket:
                                   properties:
                                     host:
                                       type: string
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
                                   type: integer
                                 timeoutSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             name:
@@ -9503,10 +10029,14 @@ spec:
                               items:
                                 properties:
                                   containerPort:
+                                    maximum: 2147483647
+                                    minimum: -2147483648
                                     type: integer
                                   hostIP:
                                     type: string
                                   hostPort:
+                                    maximum: 2147483647
+                                    minimum: -2147483648
                                     type: integer
                                   name:
                                     type: string
@@ -9524,10 +10054,14 @@ spec:
                                       type: array
                                   type: object
                                 failureThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 grpc:
                                   properties:
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     service:
                                       type: string
@@ -9548,28 +10082,40 @@ spec:
                                     path:
                                       type: string
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
                                   type: object
                                 initialDelaySeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 periodSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 successThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 tcpSocket:
                                   properties:
                                     host:
                                       type: string
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
                                   type: integer
                                 timeoutSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             resizePolicy:
@@ -9594,12 +10140,12 @@ spec:
                                   type: array
                                 limits:
                                   additionalProperties:
-                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                     x-kubernetes-int-or-string: true
                                   type: object
                                 requests:
                                   additionalProperties:
-                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                     x-kubernetes-int-or-string: true
                                   type: object
                               type: object
@@ -9616,6 +10162,8 @@ spec:
                                         type: string
                                       values:
                                         items:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         type: array
                                     type: object
@@ -9695,10 +10243,14 @@ spec:
                                       type: array
                                   type: object
                                 failureThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 grpc:
                                   properties:
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     service:
                                       type: string
@@ -9719,28 +10271,40 @@ spec:
                                     path:
                                       type: string
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
                                   type: object
                                 initialDelaySeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 periodSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 successThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 tcpSocket:
                                   properties:
                                     host:
                                       type: string
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
                                   type: integer
                                 timeoutSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             stdin:
@@ -9883,7 +10447,7 @@ spec:
                                           containerName:
                                             type: string
                                           divisor:
-                                            pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                            pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                             x-kubernetes-int-or-string: true
                                           resource:
                                             type: string
@@ -9955,6 +10519,8 @@ spec:
                                         path:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
@@ -9970,6 +10536,8 @@ spec:
                                         host:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
@@ -9999,6 +10567,8 @@ spec:
                                         path:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                         scheme:
@@ -10014,6 +10584,8 @@ spec:
                                         host:
                                           type: string
                                         port:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           pattern: "^[-a-z0-9]{1,15}$"
                                           x-kubernetes-int-or-string: true
                                       type: object
@@ -10031,10 +10603,14 @@ spec:
                                       type: array
                                   type: object
                                 failureThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 grpc:
                                   properties:
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     service:
                                       type: string
@@ -10055,28 +10631,40 @@ spec:
                                     path:
                                       type: string
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
                                   type: object
                                 initialDelaySeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 periodSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 successThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 tcpSocket:
                                   properties:
                                     host:
                                       type: string
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
                                   type: integer
                                 timeoutSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             name:
@@ -10085,10 +10673,14 @@ spec:
                               items:
                                 properties:
                                   containerPort:
+                                    maximum: 2147483647
+                                    minimum: -2147483648
                                     type: integer
                                   hostIP:
                                     type: string
                                   hostPort:
+                                    maximum: 2147483647
+                                    minimum: -2147483648
                                     type: integer
                                   name:
                                     type: string
@@ -10106,10 +10698,14 @@ spec:
                                       type: array
                                   type: object
                                 failureThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 grpc:
                                   properties:
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     service:
                                       type: string
@@ -10130,28 +10726,40 @@ spec:
                                     path:
                                       type: string
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
                                   type: object
                                 initialDelaySeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 periodSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 successThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 tcpSocket:
                                   properties:
                                     host:
                                       type: string
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
                                   type: integer
                                 timeoutSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             resizePolicy:
@@ -10176,12 +10784,12 @@ spec:
                                   type: array
                                 limits:
                                   additionalProperties:
-                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                     x-kubernetes-int-or-string: true
                                   type: object
                                 requests:
                                   additionalProperties:
-                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                    pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                     x-kubernetes-int-or-string: true
                                   type: object
                               type: object
@@ -10198,6 +10806,8 @@ spec:
                                         type: string
                                       values:
                                         items:
+                                          maximum: 2147483647
+                                          minimum: -2147483648
                                           type: integer
                                         type: array
                                     type: object
@@ -10277,10 +10887,14 @@ spec:
                                       type: array
                                   type: object
                                 failureThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 grpc:
                                   properties:
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     service:
                                       type: string
@@ -10301,28 +10915,40 @@ spec:
                                     path:
                                       type: string
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                     scheme:
                                       type: string
                                   type: object
                                 initialDelaySeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 periodSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 successThreshold:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 tcpSocket:
                                   properties:
                                     host:
                                       type: string
                                     port:
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       pattern: "^[-a-z0-9]{1,15}$"
                                       x-kubernetes-int-or-string: true
                                   type: object
                                 terminationGracePeriodSeconds:
                                   type: integer
                                 timeoutSeconds:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               type: object
                             stdin:
@@ -10461,6 +11087,8 @@ spec:
                                 fsType:
                                   type: string
                                 partition:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 readOnly:
                                   type: boolean
@@ -10528,6 +11156,8 @@ spec:
                             configMap:
                               properties:
                                 defaultMode:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 items:
                                   items:
@@ -10535,6 +11165,8 @@ spec:
                                       key:
                                         type: string
                                       mode:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       path:
                                         type: string
@@ -10566,6 +11198,8 @@ spec:
                             downwardAPI:
                               properties:
                                 defaultMode:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 items:
                                   items:
@@ -10578,6 +11212,8 @@ spec:
                                             type: string
                                         type: object
                                       mode:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       path:
                                         type: string
@@ -10586,7 +11222,7 @@ spec:
                                           containerName:
                                             type: string
                                           divisor:
-                                            pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                            pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                             x-kubernetes-int-or-string: true
                                           resource:
                                             type: string
@@ -10599,7 +11235,7 @@ spec:
                                 medium:
                                   type: string
                                 sizeLimit:
-                                  pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                  pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                   x-kubernetes-int-or-string: true
                               type: object
                             ephemeral:
@@ -10707,12 +11343,12 @@ spec:
                                           properties:
                                             limits:
                                               additionalProperties:
-                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                 x-kubernetes-int-or-string: true
                                               type: object
                                             requests:
                                               additionalProperties:
-                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                 x-kubernetes-int-or-string: true
                                               type: object
                                           type: object
@@ -10752,6 +11388,8 @@ spec:
                                 fsType:
                                   type: string
                                 lun:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 readOnly:
                                   type: boolean
@@ -10794,6 +11432,8 @@ spec:
                                 fsType:
                                   type: string
                                 partition:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 pdName:
                                   type: string
@@ -10847,6 +11487,8 @@ spec:
                                 iscsiInterface:
                                   type: string
                                 lun:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 portals:
                                   items:
@@ -10899,6 +11541,8 @@ spec:
                             projected:
                               properties:
                                 defaultMode:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 sources:
                                   items:
@@ -10942,6 +11586,8 @@ spec:
                                                 key:
                                                   type: string
                                                 mode:
+                                                  maximum: 2147483647
+                                                  minimum: -2147483648
                                                   type: integer
                                                 path:
                                                   type: string
@@ -10965,6 +11611,8 @@ spec:
                                                       type: string
                                                   type: object
                                                 mode:
+                                                  maximum: 2147483647
+                                                  minimum: -2147483648
                                                   type: integer
                                                 path:
                                                   type: string
@@ -10973,7 +11621,7 @@ spec:
                                                     containerName:
                                                       type: string
                                                     divisor:
-                                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                                                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                                                       x-kubernetes-int-or-string: true
                                                     resource:
                                                       type: string
@@ -10992,6 +11640,8 @@ spec:
                                           keyType:
                                             type: string
                                           maxExpirationSeconds:
+                                            maximum: 2147483647
+                                            minimum: -2147483648
                                             type: integer
                                           signerName:
                                             type: string
@@ -11004,6 +11654,8 @@ spec:
                                                 key:
                                                   type: string
                                                 mode:
+                                                  maximum: 2147483647
+                                                  minimum: -2147483648
                                                   type: integer
                                                 path:
                                                   type: string
@@ -11094,6 +11746,8 @@ spec:
                             secret:
                               properties:
                                 defaultMode:
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                                 items:
                                   items:
@@ -11101,6 +11755,8 @@ spec:
                                       key:
                                         type: string
                                       mode:
+                                        maximum: 2147483647
+                                        minimum: -2147483648
                                         type: integer
                                       path:
                                         type: string
@@ -11175,12 +11831,12 @@ spec:
                     type: array
                   limits:
                     additionalProperties:
-                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                       x-kubernetes-int-or-string: true
                     type: object
                   requests:
                     additionalProperties:
-                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$"
+                      pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                       x-kubernetes-int-or-string: true
                     type: object
                 type: object

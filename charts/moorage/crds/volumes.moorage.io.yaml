@@ -102,11 +102,14 @@ spec:
                 description: "State of another volume with which this one begins. Both share the bytes of files above 64 KiB, and are independent otherwise. The clone serves requests at once, while its records are copied. If the cluster has data of this volume already, nothing is cloned. Can be removed but not changed. Must not have both snapshot and at. Cannot be combined with restoreFrom: remove one of them."
                 properties:
                   at:
-                    description: "Time within the history window of that volume in RFC 3339, such as 2026-12-24T18:00:00Z."
+                    description: "Time within the history window of that volume in RFC 3339, such as 2026-12-24T18:00:00Z. Must be a time that exists, with at most 9 decimals."
                     maxLength: 40
                     minLength: 1
                     pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$"
                     type: string
+                    x-kubernetes-validations:
+                    - message: "must be a time that exists, with at most 9 decimals"
+                      rule: "self.matches(r'^([0-9]{4}-((0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)|([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29)T((([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]|23:59:60)([.][0-9]{1,9})?|24:00:00([.]0{1,9})?)(Z|[+-]((0[0-9]|1[0-7]):[0-5][0-9]|18:00))$')"
                   snapshot:
                     description: "Name of a snapshot of that volume, with or without a Snapshot resource. If snapshot and at are omitted, the present state is cloned."
                     maxLength: 253
@@ -381,6 +384,7 @@ spec:
                   properties:
                     abortUploadDays:
                       description: "Aborts multipart uploads that are incomplete after this many days. Without such a rule, 30 days. At least 1. Cannot be combined with tags, sizeGreaterThan or sizeLessThan, which uploads do not have."
+                      maximum: 2147483647
                       minimum: 1
                       type: integer
                     enabled:
@@ -396,6 +400,7 @@ spec:
                         rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}$') && timestamp(self + 'T00:00:00Z').getFullYear() >= 1970"
                     expirationDays:
                       description: Deletes current objects that are this many days old. At least 1.
+                      maximum: 2147483647
                       minimum: 1
                       type: integer
                     expiredObjectDeleteMarker:
@@ -414,6 +419,7 @@ spec:
                       type: integer
                     noncurrentDays:
                       description: Deletes versions this many days after they were replaced or deleted. At least 1.
+                      maximum: 2147483647
                       minimum: 1
                       type: integer
                     prefix:
@@ -449,10 +455,12 @@ spec:
                             type: string
                           days:
                             description: Applies to current objects that are this many days old. At least 0.
+                            maximum: 2147483647
                             minimum: 0
                             type: integer
                           noncurrentDays:
                             description: Applies to versions this many days after they were replaced or deleted. At least 0.
+                            maximum: 2147483647
                             minimum: 0
                             type: integer
                           storageClass:
@@ -596,11 +604,14 @@ spec:
                 description: "Backup from which the volume is filled when it is created. It serves requests when the restore is complete. If the cluster has data of this volume already, nothing is restored."
                 properties:
                   at:
-                    description: "Time of the wanted state in RFC 3339, such as 2026-12-24T18:00:00Z. The latest backup that is not newer is restored. If omitted, the latest."
+                    description: "Time of the wanted state in RFC 3339, such as 2026-12-24T18:00:00Z. The latest backup that is not newer is restored. If omitted, the latest. Must be a time that exists, with at most 9 decimals."
                     maxLength: 40
                     minLength: 1
                     pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$"
                     type: string
+                    x-kubernetes-validations:
+                    - message: "must be a time that exists, with at most 9 decimals"
+                      rule: "self.matches(r'^([0-9]{4}-((0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)|([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29)T((([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]|23:59:60)([.][0-9]{1,9})?|24:00:00([.]0{1,9})?)(Z|[+-]((0[0-9]|1[0-7]):[0-5][0-9]|18:00))$')"
                   prefix:
                     description: "Only entries whose keys begin with this are restored, such as docs/."
                     maxLength: 1024
@@ -1167,6 +1178,9 @@ spec:
                     minLength: 1
                     pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$"
                     type: string
+                    x-kubernetes-validations:
+                    - message: "must be a time that exists, with at most 9 decimals"
+                      rule: "self.matches(r'^([0-9]{4}-((0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)|([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29)T((([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]|23:59:60)([.][0-9]{1,9})?|24:00:00([.]0{1,9})?)(Z|[+-]((0[0-9]|1[0-7]):[0-5][0-9]|18:00))$')"
                   snapshot:
                     maxLength: 253
                     minLength: 1
@@ -1398,6 +1412,7 @@ spec:
                 items:
                   properties:
                     abortUploadDays:
+                      maximum: 2147483647
                       minimum: 1
                       type: integer
                     enabled:
@@ -1410,6 +1425,7 @@ spec:
                       - message: "must be a date, such as 2030-12-31"
                         rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}$') && timestamp(self + 'T00:00:00Z').getFullYear() >= 1970"
                     expirationDays:
+                      maximum: 2147483647
                       minimum: 1
                       type: integer
                     expiredObjectDeleteMarker:
@@ -1424,6 +1440,7 @@ spec:
                       minimum: 1
                       type: integer
                     noncurrentDays:
+                      maximum: 2147483647
                       minimum: 1
                       type: integer
                     prefix:
@@ -1451,9 +1468,11 @@ spec:
                             pattern: "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$"
                             type: string
                           days:
+                            maximum: 2147483647
                             minimum: 0
                             type: integer
                           noncurrentDays:
+                            maximum: 2147483647
                             minimum: 0
                             type: integer
                           storageClass:
@@ -1581,6 +1600,9 @@ spec:
                     minLength: 1
                     pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$"
                     type: string
+                    x-kubernetes-validations:
+                    - message: "must be a time that exists, with at most 9 decimals"
+                      rule: "self.matches(r'^([0-9]{4}-((0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)|([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29)T((([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]|23:59:60)([.][0-9]{1,9})?|24:00:00([.]0{1,9})?)(Z|[+-]((0[0-9]|1[0-7]):[0-5][0-9]|18:00))$')"
                   prefix:
                     maxLength: 1024
                     type: string

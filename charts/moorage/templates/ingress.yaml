@@ -25,7 +25,7 @@ spec:
             pathType: Prefix
             backend:
               service:
-                name: {{ .Values.ingress.cluster }}-api
+                name: {{ if regexMatch "^[0-9]" .Values.ingress.cluster }}moorage-{{ end }}{{ .Values.ingress.cluster }}-api
                 port:
                   number: {{ .Values.ingress.port }}
 {{- end }}

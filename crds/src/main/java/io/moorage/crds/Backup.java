@@ -11,7 +11,6 @@ import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Namespaced;
 import io.fabric8.kubernetes.api.model.Quantity;
-import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.model.annotation.Categories;
 import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.Plural;
@@ -62,7 +61,7 @@ import java.util.List;
         name = "Age",
         jsonPath = ".metadata.creationTimestamp",
         type = AdditionalPrinterColumn.Type.DATE)
-public class Backup extends CustomResource<Backup.BackupSpec, Backup.BackupStatus> implements Namespaced {
+public class Backup extends MoorageResource<Backup.BackupSpec, Backup.BackupStatus> implements Namespaced {
     private static final long serialVersionUID = 1L;
 
     static final String IS_DEADLINE =

@@ -227,7 +227,7 @@ public final class BucketTypes {
             List<@Pattern("^[^*]*$") @Size(max = 1024) String> exposeHeaders,
 
             @JsonPropertyDescription("How long browsers may cache the answer to a preflight request.") @Min(0)
-            Integer maxAgeSeconds) {
+            Long maxAgeSeconds) {
         public CorsRule {
             allowedMethods = allowedMethods == null ? List.of() : List.copyOf(allowedMethods);
             allowedOrigins = allowedOrigins == null ? List.of() : List.copyOf(allowedOrigins);

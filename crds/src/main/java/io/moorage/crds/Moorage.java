@@ -1,10 +1,7 @@
 package io.moorage.crds;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
-import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import java.util.List;
 
 /** Constants that all custom resources share. */
@@ -67,9 +64,11 @@ public final class Moorage {
                 StorageUser.class);
     }
 
-    /** Builds a client that skips unknown fields, so that the resources of a later release can be read during its rollout or after a rollback. */
+    /** Builds a client whose lists and watches survive unknown fields, unreadable {@link MoorageResource}s, and all of Unicode. */
     public static KubernetesClientBuilder clientBuilder() {
-        ObjectMapper mapper = new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-        return new KubernetesClientBuilder().withKubernetesSerialization(new KubernetesSerialization(mapper, true));
+        return new KubernetesClientBuilder()
+                .withKubernetesSerialization(ResourceJson.serialization())
+                .withHttpClientBuilderConsumer(
+                        http -> http.addOrReplaceInterceptor("ascii-watches", new AsciiWatches()));
     }
 }

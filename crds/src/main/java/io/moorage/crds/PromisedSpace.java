@@ -22,12 +22,13 @@ public final class PromisedSpace {
 
     private PromisedSpace() {}
 
-    /** Bytes of a quantity, rounded up; 0 for null. */
+    /** Bytes of a quantity, rounded up, from 0 to the largest long; 0 for null. */
     public static long bytes(Quantity size) {
         return size == null
                 ? 0
                 : Quantity.getAmountInBytes(size)
                         .min(MAX_BYTES)
+                        .max(BigDecimal.ZERO)
                         .setScale(0, RoundingMode.CEILING)
                         .longValueExact();
     }

@@ -10,7 +10,6 @@ import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Namespaced;
-import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.model.annotation.Categories;
 import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.Plural;
@@ -47,7 +46,7 @@ import java.util.List;
         name = "Age",
         jsonPath = ".metadata.creationTimestamp",
         type = AdditionalPrinterColumn.Type.DATE)
-public class Restore extends CustomResource<Restore.RestoreSpec, Restore.RestoreStatus> implements Namespaced {
+public class Restore extends MoorageResource<Restore.RestoreSpec, Restore.RestoreStatus> implements Namespaced {
     private static final long serialVersionUID = 1L;
 
     /** Desired state of a Restore. */

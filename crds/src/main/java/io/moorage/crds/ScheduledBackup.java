@@ -14,7 +14,6 @@ import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Namespaced;
 import io.fabric8.kubernetes.api.model.Quantity;
-import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.model.annotation.Categories;
 import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.Plural;
@@ -55,7 +54,7 @@ import java.util.List;
         jsonPath = ".metadata.creationTimestamp",
         type = AdditionalPrinterColumn.Type.DATE)
 public class ScheduledBackup
-        extends CustomResource<ScheduledBackup.ScheduledBackupSpec, ScheduledBackup.ScheduledBackupStatus>
+        extends MoorageResource<ScheduledBackup.ScheduledBackupSpec, ScheduledBackup.ScheduledBackupStatus>
         implements Namespaced {
     private static final long serialVersionUID = 1L;
 

@@ -10,7 +10,6 @@ import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Namespaced;
 import io.fabric8.kubernetes.api.model.Quantity;
-import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.model.annotation.Categories;
 import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.Plural;
@@ -54,7 +53,7 @@ import java.util.List;
         jsonPath = ".metadata.creationTimestamp",
         type = AdditionalPrinterColumn.Type.DATE)
 @AdditionalSelectableField(jsonPath = ".spec.volumeRef.name")
-public class Snapshot extends CustomResource<Snapshot.SnapshotSpec, Snapshot.SnapshotStatus> implements Namespaced {
+public class Snapshot extends MoorageResource<Snapshot.SnapshotSpec, Snapshot.SnapshotStatus> implements Namespaced {
     private static final long serialVersionUID = 1L;
 
     /** Desired state of a Snapshot. */

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonClassDescription;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Namespaced;
-import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.model.annotation.Categories;
 import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.Plural;
@@ -48,6 +47,6 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @ValidationRule(
         value = "self.metadata.name.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')",
         message = "metadata.name must be a DNS label: lower case letters, digits and hyphens")
-public class StorageCluster extends CustomResource<StorageClusterSpec, StorageClusterStatus> implements Namespaced {
+public class StorageCluster extends MoorageResource<StorageClusterSpec, StorageClusterStatus> implements Namespaced {
     private static final long serialVersionUID = 1L;
 }

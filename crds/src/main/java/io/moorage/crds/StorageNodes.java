@@ -31,7 +31,12 @@ public final class StorageNodes {
 
     /** Name of the headless Service that gives the pods DNS names. */
     public static String service(String cluster) {
-        return cluster + "-nodes";
+        return servicePrefix(cluster) + "-nodes";
+    }
+
+    /** Beginning of the names of a cluster's Services. Unlike other names, they must begin with a letter (RFC 1035). */
+    public static String servicePrefix(String cluster) {
+        return Character.isDigit(cluster.charAt(0)) ? "moorage-" + cluster : cluster;
     }
 
     /** DNS name of a storage node. */

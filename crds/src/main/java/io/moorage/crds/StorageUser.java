@@ -13,7 +13,6 @@ import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Namespaced;
-import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.model.annotation.Categories;
 import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.Plural;
@@ -60,7 +59,7 @@ import java.util.List;
         jsonPath = ".metadata.creationTimestamp",
         type = AdditionalPrinterColumn.Type.DATE)
 @AdditionalSelectableField(jsonPath = ".spec.clusterRef.name")
-public class StorageUser extends CustomResource<StorageUser.StorageUserSpec, StorageUser.StorageUserStatus>
+public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, StorageUser.StorageUserStatus>
         implements Namespaced {
     private static final long serialVersionUID = 1L;
 

@@ -57,6 +57,19 @@ public final class ValidationRules {
     public static final String RFC_3339 =
             "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$";
 
+    private static final String LEAP_YEAR = "([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)";
+    private static final String DATE =
+            "([0-9]{4}-((0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)|"
+                    + LEAP_YEAR + "-02-29)";
+    private static final String TIME_OF_DAY =
+            "((([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]|23:59:60)([.][0-9]{1,9})?|24:00:00([.]0{1,9})?)";
+    private static final String OFFSET = "(Z|[+-]((0[0-9]|1[0-7]):[0-5][0-9]|18:00))";
+
+    /** The time in {@link #RFC_3339} is one that {@link java.time.Instant#parse} reads. */
+    static final String TIME_EXISTS = "self.matches(r'^" + DATE + "T" + TIME_OF_DAY + OFFSET + "$')";
+
+    static final String TIME_MESSAGE = "must be a time that exists, with at most 9 decimals";
+
     /** URL of a place in an object store, or of a directory. */
     static final String STORE_URL = "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$";
 

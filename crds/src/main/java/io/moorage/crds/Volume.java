@@ -5,7 +5,6 @@ import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
 import io.fabric8.crd.generator.annotation.AdditionalSelectableField;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Namespaced;
-import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.model.annotation.Categories;
 import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.Plural;
@@ -77,6 +76,6 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @ValidationRule(
         value = "self.metadata.name != 'system'",
         message = "metadata.name must not be system, which is the cluster's own volume")
-public class Volume extends CustomResource<VolumeSpec, VolumeStatus> implements Namespaced {
+public class Volume extends MoorageResource<VolumeSpec, VolumeStatus> implements Namespaced {
     private static final long serialVersionUID = 1L;
 }

@@ -315,6 +315,7 @@ public record VolumeSpec(
                     "Time of the wanted state in RFC 3339, such as 2026-12-24T18:00:00Z. The latest backup that is not newer is restored. If omitted, the latest.")
             @Size(min = 1, max = 40)
             @Pattern(ValidationRules.RFC_3339)
+            @ValidationRule(value = ValidationRules.TIME_EXISTS, message = ValidationRules.TIME_MESSAGE)
             String at,
 
             @JsonPropertyDescription("Only entries whose keys begin with this are restored, such as docs/.")
@@ -343,6 +344,7 @@ public record VolumeSpec(
                     "Time within the history window of that volume in RFC 3339, such as 2026-12-24T18:00:00Z.")
             @Size(min = 1, max = 40)
             @Pattern(ValidationRules.RFC_3339)
+            @ValidationRule(value = ValidationRules.TIME_EXISTS, message = ValidationRules.TIME_MESSAGE)
             String at) {}
 
     /** Schedule that creates snapshots. */

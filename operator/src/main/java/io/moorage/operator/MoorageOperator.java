@@ -1,6 +1,5 @@
 package io.moorage.operator;
 
-import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.extended.leaderelection.LeaderCallbacks;
 import io.javaoperatorsdk.operator.Operator;
@@ -9,6 +8,7 @@ import io.javaoperatorsdk.operator.api.config.LeaderElectionConfigurationBuilder
 import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.monitoring.micrometer.MicrometerMetrics;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.moorage.crds.MoorageResource;
 import io.moorage.operator.backup.BackupReconciler;
 import io.moorage.operator.backup.CopyTasks;
 import io.moorage.operator.backup.RepositoryAccess;
@@ -22,6 +22,7 @@ import io.moorage.operator.cluster.resources.ClusterResources;
 import io.moorage.operator.cluster.resources.ClusterResources.Platform;
 import io.moorage.operator.common.ClusterClients;
 import io.moorage.operator.common.EventRecorder;
+import io.moorage.operator.common.IsolatedReconciler;
 import io.moorage.operator.common.Names;
 import io.moorage.operator.common.RetriedErrors;
 import io.moorage.operator.keys.KeySources;
@@ -54,6 +55,8 @@ public final class MoorageOperator implements AutoCloseable {
     private final CopyTasks copies = new CopyTasks();
     private final VolumeCatalogs catalogs;
     private final VolumeSites sites;
+    private final InstantSource clock = InstantSource.system();
+    private final EventRecorder events;
     private volatile boolean stopping;
 
     /**
@@ -79,8 +82,7 @@ public final class MoorageOperator implements AutoCloseable {
                                     .withExitOnStopLeading(false)
                                     .build()));
         });
-        InstantSource clock = InstantSource.system();
-        EventRecorder events = new EventRecorder(kubernetes, clock);
+        events = new EventRecorder(kubernetes, clock);
         certificates = new ClusterCertificates(events, registry, clock);
         RepositoryAccess repositories =
                 new RepositoryAccess(kubernetes, config.namespace().isEmpty());
@@ -121,13 +123,14 @@ public final class MoorageOperator implements AutoCloseable {
         register(new ScheduledBackupReconciler(kubernetes, repositories, copies, registry, events, clock), config);
     }
 
-    private <P extends HasMetadata> void register(Reconciler<P> reconciler, OperatorConfig config) {
-        operator.register(reconciler, (ControllerConfigurationOverrider<P> overrider) -> {
-            overrider.withFieldManager(Names.OPERATOR);
-            if (!config.watchNamespaces().isEmpty()) {
-                overrider.settingNamespaces(config.watchNamespaces());
-            }
-        });
+    private <P extends MoorageResource<?, ?>> void register(Reconciler<P> reconciler, OperatorConfig config) {
+        ControllerConfigurationOverrider<P> overrider = ControllerConfigurationOverrider.override(
+                        operator.getConfigurationService().getConfigurationFor(reconciler))
+                .withFieldManager(Names.OPERATOR);
+        if (!config.watchNamespaces().isEmpty()) {
+            overrider.settingNamespaces(config.watchNamespaces());
+        }
+        operator.register(new IsolatedReconciler<>(reconciler, events, clock), overrider.build());
     }
 
     /** Starts watching, and reconciling once this operator is the leader. Returns when the informers have started. */

@@ -169,7 +169,9 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                 user.getStatus() == null || user.getStatus().accessKeyId() == null
                         ? ""
                         : user.getStatus().accessKeyId(),
-                Boolean.TRUE.equals(user.getSpec().suspended()),
+                // The field that cannot be read may be the one that restricts the user.
+                Boolean.TRUE.equals(user.getSpec().suspended())
+                        || user.unreadable().isPresent(),
                 role(user.getSpec().clusterRole()),
                 user.getSpec().grants().stream()
                         .map(grant -> new AccessGrant(grant.volume(), grant.prefix(), access(grant.access())))

@@ -40,8 +40,12 @@ final class ResourcePatcher {
         private final ArrayNode operations = JSON.createArrayNode();
         private final String resourceVersion;
 
-        /** @param read the resource as it was read */
+        /**
+         * @param read the resource as it was read
+         * @throws MoorageException if it is unreadable: a change would be computed from defaults
+         */
         JsonPatch(HasMetadata read) {
+            UnreadableResources.requireReadable(read);
             this.resourceVersion = read.getMetadata().getResourceVersion();
         }
 

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 final class SchemaFinish implements CRDPostProcessor {
     /** What the API server accepts as a quantity (apimachinery, resource.Quantity). */
     private static final String QUANTITY =
-            "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$";
+            "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$";
 
     /** A port that is given as a string names a port of the container. */
     private static final String PORT_NAME = "^[-a-z0-9]{1,15}$";
@@ -77,6 +77,7 @@ final class SchemaFinish implements CRDPostProcessor {
             root.getProperties().get("status").setDescription("Observed state, written by the operator.");
             each.setAdditionalPrinterColumns(inOrder(each.getAdditionalPrinterColumns(), type));
             walk("", "", root);
+            IntegerRanges.add(type, root);
         }
         CustomResourceDefinitionVersion current =
                 definition.getSpec().getVersions().get(0);

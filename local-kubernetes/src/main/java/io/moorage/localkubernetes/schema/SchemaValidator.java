@@ -100,10 +100,29 @@ public final class SchemaValidator {
         for (Error error : schema(type).validate(resource)) {
             violations.add(violation(error, resource));
         }
+        if (type.custom()) {
+            checkNumbers("spec", resource.path("spec"), violations);
+        }
         if (violations.isEmpty() && type.custom()) {
             rules().check("", type.schema(), resource, old, violations);
         }
         return violations.stream().distinct().toList();
+    }
+
+    /** JSON Schema has integers of any size; those of Kubernetes have 64 bits. */
+    private static void checkNumbers(String path, JsonNode value, List<Violation> violations) {
+        if (value.isNumber()
+                && (!value.canConvertToLong()
+                        || value.isFloatingPointNumber() && Math.abs(value.asDouble()) >= 0x1p63)) {
+            violations.add(new Violation(
+                    "FieldValueInvalid",
+                    path,
+                    "Invalid value: " + value + ": must be from " + Long.MIN_VALUE + " to " + Long.MAX_VALUE));
+        }
+        value.properties().forEach(field -> checkNumbers(path + "." + field.getKey(), field.getValue(), violations));
+        for (int i = 0; value.isArray() && i < value.size(); i++) {
+            checkNumbers(path + "[" + i + "]", value.get(i), violations);
+        }
     }
 
     private CelValidator rules() {

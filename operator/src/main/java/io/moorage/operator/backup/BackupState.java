@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.client.VolumeRef;
 import io.moorage.crds.Backup;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.MoorageResource;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
@@ -57,9 +58,15 @@ record BackupState(
         return find(kubernetes, namespace, name, snapshot);
     }
 
-    /** Finds the present state of a volume. */
+    /** Finds the present state of a volume, to write to it. Unlike a backup, that depends on its settings. */
     static BackupState ofVolume(KubernetesClient kubernetes, String namespace, String name) throws NotReadyException {
-        return find(kubernetes, namespace, name, null);
+        BackupState state = find(kubernetes, namespace, name, null);
+        Optional<MoorageResource.Unreadable> unreadable =
+                state.resource.unreadable().or(state.cluster::unreadable);
+        if (unreadable.isPresent()) {
+            throw new NotReadyException(unreadable.get().message());
+        }
+        return state;
     }
 
     private static BackupState find(KubernetesClient kubernetes, String namespace, String name, Snapshot snapshot)

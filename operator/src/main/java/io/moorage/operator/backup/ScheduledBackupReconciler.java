@@ -28,6 +28,7 @@ import io.moorage.crds.Volume;
 import io.moorage.operator.common.CronSchedule;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.CustomResources.UserChangeFilter;
+import io.moorage.operator.common.DerivedNames;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
@@ -39,6 +40,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -61,7 +63,7 @@ import java.util.stream.Collectors;
         informer = @Informer(onUpdateFilter = UserChangeFilter.class))
 @GradualRetry(maxAttempts = -1, initialInterval = 1000, intervalMultiplier = 2, maxInterval = 60_000)
 public final class ScheduledBackupReconciler implements Reconciler<ScheduledBackup> {
-    /** Label and annotation of a Backup that a schedule created: its name. */
+    /** Label and annotation of a Backup that a schedule created: its name, which the label shortens to 63 characters. */
     static final String SCHEDULE = "moorage.io/backup-schedule";
     /** Annotation of such a Backup: when it was due. */
     private static final String DUE = "moorage.io/scheduled-at";
@@ -102,8 +104,7 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
                         .withName("scheduled-backups")
                         .withLabelSelector(SCHEDULE)
                         .withSecondaryToPrimaryMapper(backup -> Set.of(new ResourceID(
-                                backup.getMetadata().getLabels().get(SCHEDULE),
-                                backup.getMetadata().getNamespace())))
+                                scheduleOf(backup), backup.getMetadata().getNamespace())))
                         .build(),
                 context));
     }
@@ -134,6 +135,10 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
         }
         Collection<Backup> backups = new ArrayList<>();
         for (Backup backup : context.getSecondaryResources(Backup.class)) {
+            if (!hasDueTime(backup)) {
+                // A copy that a user made.
+                continue;
+            }
             if (due(backup).isAfter(now)) {
                 // The clock was set back. This record would hide the next runs, and take the name of one.
                 kubernetes.resource(backup).delete();
@@ -218,6 +223,20 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
                 && status.unreadable().isEmpty();
     }
 
+    private static String scheduleOf(Backup backup) {
+        return CustomResources.annotations(backup)
+                .getOrDefault(SCHEDULE, CustomResources.labels(backup).get(SCHEDULE));
+    }
+
+    private static boolean hasDueTime(Backup backup) {
+        try {
+            Instant.parse(CustomResources.annotations(backup).getOrDefault(DUE, ""));
+            return true;
+        } catch (DateTimeParseException e) {
+            return false;
+        }
+    }
+
     private static Instant due(Backup backup) {
         return Instant.parse(CustomResources.annotations(backup).get(DUE));
     }
@@ -232,11 +251,13 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
                         .toList()
                 : schedule.getSpec().volumes();
         for (Reference volume : volumes) {
+            String stem = name + "-" + volume.name();
+            String suffix = "-" + NAME_SUFFIX.format(due);
             Backup backup = new Backup();
             backup.setMetadata(new ObjectMetaBuilder()
-                    .withName(name + "-" + volume.name() + "-" + NAME_SUFFIX.format(due))
+                    .withName(DerivedNames.name(stem, suffix))
                     .withNamespace(namespace)
-                    .withLabels(Map.of(SCHEDULE, name, Names.MANAGED_BY, Names.OPERATOR))
+                    .withLabels(Map.of(SCHEDULE, DerivedNames.labelValue(name), Names.MANAGED_BY, Names.OPERATOR))
                     .withAnnotations(
                             Map.of(SCHEDULE, name, DUE, due.toString(), RUN_SIZE, Integer.toString(volumes.size())))
                     .withOwnerReferences(new OwnerReferenceBuilder()
@@ -253,13 +274,25 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
                     .deadline(schedule.getSpec().deadline())
                     .bytesPerSecond(schedule.getSpec().bytesPerSecond())
                     .build());
-            try {
-                kubernetes.resource(backup).create();
-            } catch (KubernetesClientException e) {
-                if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
-                    throw e;
-                }
+            if (!createUnlessTaken(backup)) {
+                // Schedule a-b with volume c has the same names as schedule a with volume b-c.
+                backup.getMetadata().setName(DerivedNames.name(stem, "-" + DerivedNames.hash(name) + suffix));
+                createUnlessTaken(backup);
             }
+        }
+    }
+
+    /** Returns false if the name belongs to a Backup that is not of the same schedule. */
+    private boolean createUnlessTaken(Backup backup) {
+        try {
+            kubernetes.resource(backup).create();
+            return true;
+        } catch (KubernetesClientException e) {
+            if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
+                throw e;
+            }
+            Backup other = kubernetes.resource(backup).get();
+            return other != null && scheduleOf(backup).equals(scheduleOf(other));
         }
     }
 

@@ -22,7 +22,6 @@ import io.moorage.protocol.v1.VolumeSpec;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -224,9 +223,7 @@ public final class VolumeRestores {
             throw new RepositoryException(repository.damagedMetadata().get()
                     + ". The latest backup may be affected; to go on, set " + field + ".at");
         }
-        Instant at = source.at() == null
-                ? Instant.MAX
-                : OffsetDateTime.parse(source.at()).toInstant();
+        Instant at = source.at() == null ? Instant.MAX : Instant.parse(source.at());
         List<StoredBackup> ofVolume = repository.backups().stream()
                 .filter(backup ->
                         backup.tag(VolumeBackup.VOLUME).filter(saved::equals).isPresent())

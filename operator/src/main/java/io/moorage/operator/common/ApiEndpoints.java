@@ -50,7 +50,7 @@ public final class ApiEndpoints {
      */
     public static Optional<String> external(StorageCluster cluster, Collection<Service> services) {
         return services.stream()
-                .filter(service -> service.getMetadata().getName().equals(Names.api(cluster)))
+                .filter(service -> service.getMetadata().getName().equals(Names.apiService(cluster)))
                 .flatMap(service -> Stream.concat(loadBalancers(service), service.getSpec().getExternalIPs().stream()))
                 .findFirst()
                 .map(host -> "https://" + (host.contains(":") ? "[" + host + "]" : host) + ":"
@@ -96,6 +96,7 @@ public final class ApiEndpoints {
     }
 
     private static String host(StorageCluster cluster) {
-        return "https://" + Names.api(cluster) + "." + cluster.getMetadata().getNamespace() + ".svc";
+        return "https://" + Names.apiService(cluster) + "."
+                + cluster.getMetadata().getNamespace() + ".svc";
     }
 }

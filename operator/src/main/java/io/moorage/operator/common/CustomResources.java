@@ -7,6 +7,7 @@ import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.PrimaryUpdateAndCacheUtils;
 import io.javaoperatorsdk.operator.processing.event.source.filter.OnUpdateFilter;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.MoorageResource;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import java.util.List;
@@ -17,9 +18,10 @@ import java.util.Objects;
 public final class CustomResources {
     private CustomResources() {}
 
-    /** Whether the annotation moorage.io/pause tells the operator to leave the resource as it is. */
+    /** Whether the operator has to leave the resource as it is: the annotation moorage.io/pause says so, or it is unreadable. */
     public static boolean isPaused(HasMetadata resource) {
-        return "true".equals(annotations(resource).get(Moorage.PAUSE_ANNOTATION));
+        return MoorageResource.isUnreadable(resource)
+                || "true".equals(annotations(resource).get(Moorage.PAUSE_ANNOTATION));
     }
 
     /** Whether the annotation or spec.paused tells the operator to change nothing in the cluster. */

@@ -55,8 +55,15 @@ public final class EventRecorder {
         record(about, "Warning", reason, message);
     }
 
+    /** Cuts a text off, but not within a character. */
+    static String truncate(String text, int maxLength) {
+        return text.length() <= maxLength
+                ? text
+                : text.substring(0, Character.isLowSurrogate(text.charAt(maxLength)) ? maxLength - 1 : maxLength);
+    }
+
     private void record(HasMetadata about, String type, String reason, String message) {
-        String text = message.length() <= MAX_MESSAGE ? message : message.substring(0, MAX_MESSAGE);
+        String text = truncate(message, MAX_MESSAGE);
         String key = about.getMetadata().getUid() + "/" + reason + "/" + text;
         Instant now = clock.instant();
         synchronized (lastWritten) {
@@ -66,10 +73,12 @@ public final class EventRecorder {
             }
             lastWritten.put(key, now);
         }
-        String name = about.getMetadata().getName() + "."
-                + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8))
-                        .toString()
-                        .substring(0, 18);
+        String name = DerivedNames.name(
+                about.getMetadata().getName(),
+                "."
+                        + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8))
+                                .toString()
+                                .substring(0, 18));
         try {
             write(
                     about,

@@ -62,7 +62,8 @@ public final class GroupIds {
         return migrates ? Optional.of(current(ofUid(volume))) : Optional.empty();
     }
 
-    private static GroupId ofUid(Volume volume) {
+    /** The group that is created for a volume if it needs one of its own. */
+    public static GroupId ofUid(Volume volume) {
         return named("volume/" + volume.getMetadata().getUid());
     }
 

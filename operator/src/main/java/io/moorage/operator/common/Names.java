@@ -79,14 +79,19 @@ public final class Names {
         return "data-" + node;
     }
 
-    /** The Deployment, Service, ConfigMap, Role and ServiceAccount of the API servers. */
+    /** The Deployment, ConfigMap, Role and ServiceAccount of the API servers. The chart's admission policy relies on it. */
     public static String api(HasMetadata cluster) {
         return cluster.getMetadata().getName() + "-api";
     }
 
+    /** The Service of the API servers. */
+    public static String apiService(HasMetadata cluster) {
+        return StorageNodes.servicePrefix(cluster.getMetadata().getName()) + "-api";
+    }
+
     /** The Service for the administration of the cluster. */
     public static String admin(HasMetadata cluster) {
-        return cluster.getMetadata().getName() + "-admin";
+        return StorageNodes.servicePrefix(cluster.getMetadata().getName()) + "-admin";
     }
 
     /** The Secret with the key of the cluster's CA, and the ConfigMap with its certificate. */
@@ -116,7 +121,7 @@ public final class Names {
 
     /** The headless Service by which Prometheus finds all pods. */
     public static String metrics(HasMetadata cluster) {
-        return cluster.getMetadata().getName() + "-metrics";
+        return StorageNodes.servicePrefix(cluster.getMetadata().getName()) + "-metrics";
     }
 
     /** Whether a pod of ours has a certificate, and so speaks TLS. */

@@ -3,7 +3,6 @@ package io.moorage.operator.install;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition;
 import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.KubernetesClientTimeoutException;
 import io.fabric8.kubernetes.client.utils.Serialization;
@@ -34,7 +33,7 @@ public final class ApplyDefinitionsMain {
 
     public static void main(String[] args) {
         int code;
-        try (KubernetesClient client = new KubernetesClientBuilder().build()) {
+        try (KubernetesClient client = Moorage.clientBuilder().build()) {
             code = run(client, WAIT);
         }
         System.exit(code);

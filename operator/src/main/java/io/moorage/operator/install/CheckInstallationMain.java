@@ -4,7 +4,6 @@ import io.fabric8.kubernetes.api.model.APIResourceList;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.crds.Moorage;
 import java.io.IOException;
@@ -48,7 +47,7 @@ public final class CheckInstallationMain {
             System.exit(64);
         }
         int code;
-        try (KubernetesClient client = new KubernetesClientBuilder().build()) {
+        try (KubernetesClient client = Moorage.clientBuilder().build()) {
             code = run(checks(client, URI.create(args[0]), args[1], args[2], InstantSource.system()), TIMEOUT, PAUSE);
         }
         System.exit(code);

@@ -6,6 +6,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupKeys;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.crds.MoorageResource;
 import io.moorage.crds.Volume;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.keys.WrappingKey.Cause;
@@ -107,7 +108,9 @@ final class KeyRound {
         KeyRing next = ring;
         try {
             // A Volume that has only the name of the data may unlock it. It decides nothing before it has adopted it.
-            if (owner.map(KeyTasks::hasGroup).orElse(true)) {
+            // An unreadable one may seem to lack spec.encryption, which would decrypt it.
+            if (owner.map(KeyTasks::hasGroup).orElse(true)
+                    && volumes.stream().noneMatch(MoorageResource::isUnreadable)) {
                 next = search.isCurrent() && ownerUid().equals(ring.getOwnerUid())
                         ? nextStep(mayStopReplica)
                         : wrapAnew();

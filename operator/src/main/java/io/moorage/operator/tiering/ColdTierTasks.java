@@ -1,7 +1,6 @@
 package io.moorage.operator.tiering;
 
 import com.google.protobuf.ByteString;
-import io.fabric8.kubernetes.api.model.Quantity;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
@@ -13,6 +12,7 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.placement.ColdReleases;
 import io.moorage.client.placement.MisplacedExtents;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.TierTypes;
 import io.moorage.crds.TierTypes.ColdStore;
@@ -280,9 +280,8 @@ public final class ColdTierTasks {
                     // Encryption is wanted, and has not reached the extents yet.
                     policy = policy.toBuilder().setMayOffload(false).build();
                 }
-                long bytesPerSecond = Quantity.getAmountInBytes(
-                                cluster.getSpec().rebalancing().bytesPerSecond())
-                        .longValue();
+                long bytesPerSecond =
+                        PromisedSpace.bytes(cluster.getSpec().rebalancing().bytesPerSecond());
                 Set<ByteString> stores = new HashSet<>(policy.hasRule() ? policy.getAllowedStoresList() : List.of());
                 ColdPlaces.inColdStores(volume).forEach(placement -> stores.add(placement.getGroupId()));
                 if (wasRecovered(home)) {

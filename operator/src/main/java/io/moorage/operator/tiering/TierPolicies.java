@@ -1,7 +1,7 @@
 package io.moorage.operator.tiering;
 
 import com.google.protobuf.ByteString;
-import io.fabric8.kubernetes.api.model.Quantity;
+import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.TierTypes;
 import io.moorage.crds.TierTypes.ColdStore;
@@ -61,11 +61,7 @@ public final class TierPolicies {
                                 tiering.after() == null
                                         ? 0
                                         : GoDuration.parse(tiering.after()).toMillis())
-                        .setMinBytes(
-                                tiering.minSize() == null
-                                        ? 0
-                                        : Quantity.getAmountInBytes(tiering.minSize())
-                                                .longValue())
+                        .setMinBytes(PromisedSpace.bytes(tiering.minSize()))
                         .addAllPrefixes(tiering.prefixes()))
                 .build();
     }

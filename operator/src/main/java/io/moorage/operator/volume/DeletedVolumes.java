@@ -382,10 +382,11 @@ public final class DeletedVolumes {
                     .withName(name)
                     .get());
             return volume != null
-                    && volume.getSpec()
-                            .clusterRef()
-                            .name()
-                            .equals(cluster.getMetadata().getName());
+                    && (volume.unreadable().isPresent()
+                            || volume.getSpec()
+                                    .clusterRef()
+                                    .name()
+                                    .equals(cluster.getMetadata().getName()));
         }
 
         /** Whether a missing resource means that a user deleted it, and not the whole cluster or namespace. */

@@ -75,7 +75,8 @@ record FormerBucket(String volume, String directory) {
                 .getItems()) {
             Set<Grant> grants = new LinkedHashSet<>(user.getSpec().grants());
             user.getSpec().grants().forEach(grant -> translate(grant, name).ifPresent(grants::add));
-            if (!user.getSpec().clusterRef().equals(resource.getSpec().clusterRef())
+            if (user.unreadable().isPresent()
+                    || !user.getSpec().clusterRef().equals(resource.getSpec().clusterRef())
                     || grants.size() == user.getSpec().grants().size()) {
                 continue;
             }

@@ -154,7 +154,11 @@ public final class VolumeReconciler implements Reconciler<Volume> {
         Instant now = clock.instant();
         Optional<VolumeAssessment> assessed = cluster.isEmpty()
                 ? Optional.of(VolumeAssessment.unavailable(clusterNotFound(volume)))
-                : lifecycle.step(volume, cluster.get());
+                : cluster.get().unreadable().isPresent()
+                        ? Optional.of(VolumeAssessment.unavailable(new Explanation(
+                                "ClusterUnreadable",
+                                cluster.get().unreadable().get().message())))
+                        : lifecycle.step(volume, cluster.get());
         if (assessed.isEmpty()) {
             return UpdateControl.<Volume>noUpdate().rescheduleAfter(retryDelays.soon());
         }

@@ -219,11 +219,11 @@ public record CorsConfiguration(List<CorsRule> rules) {
         return values.isEmpty() ? Optional.empty() : Optional.of(values.get(values.size() - 1));
     }
 
-    private static int maxAge(String seconds) {
+    private static long maxAge(String seconds) {
         try {
-            return Integer.parseInt(seconds);
+            return Long.parseLong(seconds);
         } catch (NumberFormatException e) {
-            throw XmlReader.malformed("MaxAgeSeconds '" + seconds + "' must be a whole number");
+            throw XmlReader.malformed("MaxAgeSeconds '" + seconds + "' must be a whole number of at most 18 digits");
         }
     }
 
@@ -236,7 +236,11 @@ public record CorsConfiguration(List<CorsRule> rules) {
                     rule.allowedOrigins().forEach(origin -> xml.text("AllowedOrigin", origin));
                     rule.allowedHeaders().forEach(header -> xml.text("AllowedHeader", header));
                     rule.exposeHeaders().forEach(header -> xml.text("ExposeHeader", header));
-                    xml.optional("MaxAgeSeconds", Optional.ofNullable(rule.maxAgeSeconds()));
+                    // SDKs read the element into 32 bits. Browsers keep an answer for a day at most.
+                    xml.optional(
+                            "MaxAgeSeconds",
+                            Optional.ofNullable(rule.maxAgeSeconds())
+                                    .map(seconds -> Math.min(seconds, Integer.MAX_VALUE)));
                 })));
     }
 }

@@ -330,7 +330,7 @@ public final class ClusterCertificates implements AutoCloseable {
         List<String> services = switch (object) {
             case NODES ->
                 List.of("*." + Names.nodesService(cluster), Names.nodesService(cluster), Names.metrics(cluster));
-            case API_SERVERS -> List.of(Names.api(cluster), Names.admin(cluster), Names.metrics(cluster));
+            case API_SERVERS -> List.of(Names.apiService(cluster), Names.admin(cluster), Names.metrics(cluster));
             default -> List.of();
         };
         List<GeneralName> names = new ArrayList<>();

@@ -1,6 +1,5 @@
 package io.moorage.operator.cluster.groups;
 
-import io.fabric8.kubernetes.api.model.Quantity;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
@@ -11,6 +10,7 @@ import io.moorage.client.placement.ExtentReleases;
 import io.moorage.client.placement.MisplacedExtents;
 import io.moorage.client.placement.Relocation;
 import io.moorage.client.placement.SpaceBalance;
+import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.RebalancingStatus;
 import io.moorage.protocol.GroupId;
@@ -114,8 +114,7 @@ public final class ExtentTasks {
 
     /** Returns how fast data may move between storage nodes; 0: not at all. */
     static long bytesPerSecond(StorageCluster cluster) {
-        return Quantity.getAmountInBytes(cluster.getSpec().rebalancing().bytesPerSecond())
-                .longValue();
+        return PromisedSpace.bytes(cluster.getSpec().rebalancing().bytesPerSecond());
     }
 
     /** What is moving in a cluster; null if nothing is. */

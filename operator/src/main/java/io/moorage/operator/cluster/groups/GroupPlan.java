@@ -64,11 +64,18 @@ public final class GroupPlan {
         }
         volumes.stream()
                 .filter(volume -> !volume.isMarkedForDeletion())
+                .filter(volume -> volume.unreadable().isEmpty()
+                        || volume.getStatus() != null && volume.getStatus().group() != null)
                 .sorted(Comparator.comparing(volume -> volume.getMetadata().getName()))
                 .forEach(volume -> ownGroup(cluster, volume)
-                        .ifPresent(id -> desired.put(
-                                id, new DesiredGroup(id, volume.getSpec().replicas(), true))));
+                        .ifPresent(id -> desired.put(id, new DesiredGroup(id, replicasOf(volume, id), true))));
         findObsolete(cluster, volumes);
+    }
+
+    /** The group of an unreadable volume keeps its members. */
+    private int replicasOf(Volume volume, GroupId group) {
+        int replicas = volume.getSpec().replicas();
+        return volume.unreadable().isPresent() ? previousReplicas.getOrDefault(group, replicas) : replicas;
     }
 
     /** The group that a volume has or will have for itself. */
@@ -86,6 +93,10 @@ public final class GroupPlan {
         Set<String> used = new HashSet<>();
         for (Volume volume : volumes) {
             ownGroup(cluster, volume).ifPresent(id -> used.add(id.toString()));
+            if (volume.unreadable().isPresent()) {
+                // It may be migrating there.
+                used.add(ids.current(GroupIds.ofUid(volume)).toString());
+            }
             if (volume.getStatus() != null && volume.getStatus().group() != null) {
                 used.add(ids.current(GroupId.parse(volume.getStatus().group())).toString());
             }

@@ -98,7 +98,7 @@ public final class ApiServerResources {
      */
     static Service service(StorageCluster cluster) {
         var service = cluster.getSpec().api().service();
-        ObjectMeta metadata = metadata(cluster);
+        ObjectMeta metadata = ClusterResources.metadata(cluster, Names.API_SERVER, Names.apiService(cluster));
         metadata.setAnnotations(service.annotations());
         return new ServiceBuilder()
                 .withMetadata(metadata)

@@ -14,6 +14,7 @@ import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageClusterSpec.PullPolicy;
 import io.moorage.protocol.Hashes;
 import java.util.HexFormat;
@@ -179,10 +180,8 @@ final class PodTemplates {
      */
     static String javaOptions(int heapPercent, int directPercent, ResourceRequirements resources) {
         Optional<Quantity> limit = memory(resources.getLimits());
-        long bytes = limit.or(() -> memory(resources.getRequests()))
-                .orElseThrow()
-                .getNumericalAmount()
-                .longValue();
+        long bytes = PromisedSpace.bytes(
+                limit.or(() -> memory(resources.getRequests())).orElseThrow());
         return (limit.isPresent() ? "" : "-XX:MaxRAM=" + bytes + " ")
                 + "-XX:MaxRAMPercentage=" + heapPercent
                 + " -XX:MaxDirectMemorySize=" + bytes / 100 * directPercent

@@ -1,0 +1,157 @@
+package io.moorage.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.ConfigBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
+import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
+import io.moorage.crds.Moorage;
+import io.moorage.crds.MoorageResource;
+import io.moorage.crds.StorageCluster;
+import io.moorage.crds.Volume;
+import io.moorage.localkubernetes.Kubeconfig;
+import io.moorage.localkubernetes.LocalKubernetes;
+import io.moorage.localkubernetes.controllers.PodRunner;
+import io.moorage.operator.cluster.resources.ClusterResources;
+import io.moorage.operator.cluster.resources.UnappliableException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Whatever the published schemas accept arrives whole through informers, by watch and by list. {@code -Dmoorage.seed=N} tries other
+ * resources, and {@code -Dmoorage.scale=N} N times as many.
+ */
+class GeneratedResourcesTest {
+    private static final long SEED = Long.getLong("moorage.seed", 1);
+    private static final int SCALE = Integer.getInteger("moorage.scale", 1);
+    private static final String NAMESPACE = "default";
+
+    private static LocalKubernetes kubernetes;
+    private static KubernetesClient client;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) throws IOException {
+        kubernetes = LocalKubernetes.start(directory, 0, (api, claims, wakeUp) -> new NoPods());
+        Config config = new ConfigBuilder(
+                        Config.fromKubeconfig(directory.resolve(Kubeconfig.FILE).toFile()))
+                .withOnlyHttpWatches(true)
+                .withRequestRetryBackoffLimit(0)
+                .withRequestTimeout(60_000)
+                .build();
+        client = Moorage.clientBuilder().withConfig(config).build();
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        client.close();
+        kubernetes.close();
+    }
+
+    static List<?> kinds() {
+        return Moorage.resources();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    <R extends MoorageResource<?, ?>> void whatTheSchemaAcceptsIsRead(Class<R> type) throws IOException {
+        int count = SCALE * (type == StorageCluster.class ? 240 : type == Volume.class ? 160 : 30);
+        var resources = client.resources(type).inNamespace(NAMESPACE);
+        try (SharedIndexInformer<R> watching = resources.inform()) {
+            Map<String, JsonNode> accepted = new HashMap<>();
+            for (ObjectNode resource : new ResourceGenerator(type, SEED).generate(count)) {
+                if (create(type, resource)) {
+                    accepted.put(resource.at("/metadata/name").asText(), resource);
+                }
+            }
+            assertThat(accepted).as("accepted of %d", count).hasSizeGreaterThan(count / 5);
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> watching.getStore().list().size() == accepted.size());
+            try (SharedIndexInformer<R> listing = resources.inform()) {
+                assertThat(listing.getStore().list())
+                        .containsExactlyInAnyOrderElementsOf(watching.getStore().list());
+            }
+            watching.getStore()
+                    .list()
+                    .forEach(read -> check(read, accepted.get(read.getMetadata().getName())));
+        }
+    }
+
+    private static boolean create(Class<? extends HasMetadata> type, ObjectNode resource) {
+        try {
+            client.genericKubernetesResources(ResourceDefinitionContext.fromResourceType(type))
+                    .inNamespace(NAMESPACE)
+                    .resource(
+                            client.getKubernetesSerialization().convertValue(resource, GenericKubernetesResource.class))
+                    .create();
+            return true;
+        } catch (KubernetesClientException e) {
+            assertThat(e.getCode()).as("%s: %s", resource, e.getMessage()).isEqualTo(422);
+            return false;
+        }
+    }
+
+    private static void check(MoorageResource<?, ?> read, JsonNode sent) {
+        assertThat(read.unreadable().map(MoorageResource.Unreadable::message)).isEmpty();
+        assertThat(read.getMetadata().getAnnotations())
+                .containsEntry("note", sent.at("/metadata/annotations/note").asText());
+        // Java Operator SDK clones each resource, and keeps resources in sets.
+        Object clone = client.getKubernetesSerialization().clone(read);
+        assertThat(clone).hasSameHashCodeAs(client.getKubernetesSerialization().clone(clone));
+        sent.findValuesAsText("at")
+                .forEach(time -> assertThat(Instant.parse(time)).isNotNull());
+        if (read instanceof StorageCluster cluster) {
+            checkObjects(cluster);
+        }
+    }
+
+    /** A cluster yields its objects, or a message that names the field. */
+    private static void checkObjects(StorageCluster cluster) {
+        var inputs = new ClusterResources.ResourceInputs(
+                "moorage:test",
+                cluster.getSpec().nodes(),
+                new ClusterResources.Evictions(true, List.of()),
+                new ClusterResources.Platform(Optional.of("moorage-system"), Optional.of(Map.of()), false),
+                List.of());
+        try {
+            assertThat(ClusterResources.of(cluster, inputs).desired())
+                    .filteredOn(object -> object.getKind().equals("Service"))
+                    .hasSize(4)
+                    .allSatisfy(service ->
+                            assertThat(service.getMetadata().getName()).matches("[a-z][-a-z0-9]{0,61}[a-z0-9]"));
+        } catch (UnappliableException e) {
+            assertThat(e).hasMessageContaining("spec.");
+        }
+    }
+
+    private static final class NoPods implements PodRunner {
+        @Override
+        public void reconcile() {}
+
+        @Override
+        public boolean hasStartingPods() {
+            return false;
+        }
+
+        @Override
+        public void close() {}
+    }
+}
