@@ -254,7 +254,7 @@ spec:
                 - Retain
                 type: string
               encryption:
-                description: "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added while the volume is in use, unless it shares both its group and data with a clone. Removing it decrypts the volume and its clones. Must have exactly one of keySecretRef and vault. Must be omitted for a clone, which has the encryption and the key of its source."
+                description: "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added while the volume is in use. A volume that leaves a shared group for it gets its own copy of the data that it shares with a source or with clones. A clone of an encrypted volume keeps the key of its source while that Volume exists. Removing it decrypts the volume and its clones. Must have exactly one of keySecretRef and vault."
                 properties:
                   keyGeneration:
                     description: "Raising this number replaces the data key, and rewrites all data. Lowering it has no effect. If omitted, 1. From 1 to 1000000."
@@ -899,9 +899,6 @@ spec:
             - fieldPath: .cloneFrom
               message: "cannot be combined with restoreFrom: remove one of them"
               rule: '!has(self.cloneFrom) || !has(self.restoreFrom)'
-            - fieldPath: .encryption
-              message: "must be omitted for a clone, which has the encryption and the key of its source"
-              rule: '!has(self.cloneFrom) || !has(self.encryption)'
             - fieldPath: .isolation
               message: "must be Shared for a clone, which is in the Raft group of its source"
               rule: '!has(self.cloneFrom) || self.isolation == ''Shared'''
@@ -1838,9 +1835,6 @@ spec:
             - fieldPath: .cloneFrom
               message: "cannot be combined with restoreFrom: remove one of them"
               rule: '!has(self.cloneFrom) || !has(self.restoreFrom)'
-            - fieldPath: .encryption
-              message: "must be omitted for a clone, which has the encryption and the key of its source"
-              rule: '!has(self.cloneFrom) || !has(self.encryption)'
             - fieldPath: .isolation
               message: "must be Shared for a clone, which is in the Raft group of its source"
               rule: '!has(self.cloneFrom) || self.isolation == ''Shared'''

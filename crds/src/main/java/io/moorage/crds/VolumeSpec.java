@@ -40,10 +40,6 @@ import java.util.List;
         message = "cannot be combined with restoreFrom: remove one of them",
         fieldPath = ".cloneFrom")
 @ValidationRule(
-        value = "!has(self.cloneFrom) || !has(self.encryption)",
-        message = "must be omitted for a clone, which has the encryption and the key of its source",
-        fieldPath = ".encryption")
-@ValidationRule(
         value = "!has(self.cloneFrom) || self.isolation == 'Shared'",
         message = "must be Shared for a clone, which is in the Raft group of its source",
         fieldPath = ".isolation")
@@ -111,7 +107,7 @@ public record VolumeSpec(
         Boolean deduplication,
 
         @JsonPropertyDescription(
-                "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added while the volume is in use, unless it shares both its group and data with a clone. Removing it decrypts the volume and its clones.")
+                "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added while the volume is in use. A volume that leaves a shared group for it gets its own copy of the data that it shares with a source or with clones. A clone of an encrypted volume keeps the key of its source while that Volume exists. Removing it decrypts the volume and its clones.")
         Encryption encryption,
 
         @JsonPropertyDescription(

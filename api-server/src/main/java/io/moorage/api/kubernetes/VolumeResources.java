@@ -195,6 +195,7 @@ final class VolumeResources {
                 .map(VolumeResources::window)
                 .filter(window -> !window.equals(spec.historyWindow()))
                 .ifPresent(window -> patch.set("/spec/historyWindow", window));
+        update.encryption().ifPresent(choice -> checkHasNoKeyOfSource(volume));
         update.encryption()
                 .map(choice -> encryption(spec.encryption(), choice))
                 .filter(encryption -> !encryption.equals(spec.encryption()))
@@ -204,6 +205,20 @@ final class VolumeResources {
                 .filter(labels -> !labels.equals(labels(volume)))
                 .ifPresent(labels -> patch.set("/metadata/labels", labels));
         return patch;
+    }
+
+    /** A key of its own would have no effect, because the clone is in the encrypted group of its source. */
+    private static void checkHasNoKeyOfSource(Volume volume) {
+        VolumeSpec spec = volume.getSpec();
+        if (spec.cloneFrom() != null
+                && spec.encryption() == null
+                && encryption(volume).isPresent()) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
+                    "field 'encryption' cannot be set: the volume is a clone, and is encrypted with the key of its source "
+                            + spec.cloneFrom().volume()
+                            + "; change the key of the source, or copy the files into a new encrypted volume");
+        }
     }
 
     /** @param present null if the spec has none */

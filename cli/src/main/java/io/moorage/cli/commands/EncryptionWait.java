@@ -16,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class EncryptionWait {
     /** Reasons of the condition EncryptionReady that only the user can remove. */
-    private static final Set<String> OBSTACLES = Set.of("KeyUnavailable", "SharesData");
+    private static final Set<String> OBSTACLES = Set.of("KeyUnavailable", "SharesData", "SharesKey");
 
     /** The operator may not have seen a new Secret yet. */
     private static final Duration OBSTACLE_PATIENCE = Duration.ofSeconds(10);

@@ -57,9 +57,15 @@ public final class GroupIds {
         boolean migrates = volume.getSpec().encryption() != null
                 && volume.getStatus() != null
                 && volume.getStatus().volumeId() != null
-                && !ofDedicated(volume).equals(ofUid(volume))
-                && isOfPool(cluster, current(ofDedicated(volume)));
+                && volume.getStatus().keyGeneration() == null
+                && isShared(cluster, volume, current(ofDedicated(volume)));
         return migrates ? Optional.of(current(ofUid(volume))) : Optional.empty();
+    }
+
+    /** Whether a group may hold other volumes than this one and its clones: one of the pool, or the dedicated one of a clone's source. */
+    public boolean isShared(HasMetadata cluster, Volume volume, GroupId group) {
+        return !group.equals(current(ofUid(volume)))
+                && (volume.getSpec().isolation() != Isolation.DEDICATED || isOfPool(cluster, group));
     }
 
     /** The group that is created for a volume if it needs one of its own. */

@@ -52,7 +52,7 @@ final class KeyRound {
     private final EventRecorder events;
     private final List<Volume> volumes;
 
-    /** The Volume whose spec.encryption applies. Clones have none, and deleted volumes no Volume. */
+    /** The Volume whose spec.encryption applies: the oldest that has one. Deleted volumes have no Volume. */
     private final Optional<Volume> owner;
 
     private final String source;

@@ -154,9 +154,14 @@ public final class KeyTasks {
     private static List<Volume> volumesOf(
             StorageCluster cluster, ClusterSnapshot snapshot, GroupSnapshot group, List<Volume> all) {
         GroupIds ids = GroupIds.recovered(cluster, snapshot.successors());
+        // The key of a clone must not encrypt the group of its source.
+        Predicate<Volume> isLeaving = volume -> volume.getSpec().encryption() != null
+                && !group.keys().exist()
+                && ids.isShared(cluster, volume, group.id());
         return all.stream()
                 .filter(volume -> hasGroup(volume)
                         ? ids.current(GroupId.parse(volume.getStatus().group())).equals(group.id())
+                                        && !isLeaving.test(volume)
                                 || ids.migrationTarget(cluster, volume).equals(Optional.of(group.id()))
                         : group.keys().keeps(volume.getMetadata().getName()))
                 .sorted(Comparator.comparing(

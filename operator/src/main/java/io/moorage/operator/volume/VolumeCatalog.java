@@ -12,6 +12,7 @@ import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Volume;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -163,6 +164,13 @@ public final class VolumeCatalog {
             return volumes.values().stream()
                     .filter(volume -> volume.getSpec().getName().equals(name))
                     .findFirst();
+        }
+
+        /** Returns the volumes of the group, oldest first. */
+        List<Volume> volumes() {
+            return volumes.values().stream()
+                    .sorted(Comparator.comparingLong(Volume::getId))
+                    .toList();
         }
 
         /** Number of volumes in the group, including those that are about to be created. */

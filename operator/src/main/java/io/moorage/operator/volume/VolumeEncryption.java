@@ -2,7 +2,9 @@ package io.moorage.operator.volume;
 
 import io.moorage.client.cluster.GroupKeys;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.placement.FormRewrite;
 import io.moorage.client.placement.VolumeMigration;
+import io.moorage.client.placement.VolumeSeparation;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
@@ -17,6 +19,7 @@ import io.moorage.operator.keys.KeySources;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.operator.volume.VolumeLocator.VolumeLocation;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.KeyRing;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -74,13 +77,16 @@ final class VolumeEncryption {
     static Optional<Explanation> problem(
             Volume resource, StorageCluster cluster, GroupVolumes group, io.moorage.protocol.v1.Volume stored) {
         if (!hasToMigrate(resource, cluster, group)) {
-            return keyProblem(group.group());
+            return keyProblem(group.group()).or(() -> otherKey(resource, group, stored));
         }
-        if (VolumeMigration.sharesData(stored)) {
-            return Optional.of(new Explanation(
-                    "SharesData",
-                    "spec.encryption is set, but the volume shares data with a clone or a former bucket, and cannot leave their Raft"
-                            + " group; delete those with their data, or copy the files into an encrypted Volume"));
+        if (VolumeSeparation.needsUpgrade(group.group(), stored)) {
+            return Optional.of(
+                    new Explanation(
+                            "SharesData",
+                            "spec.encryption is set, and the volume needs its own copy of the data that it shares with other volumes. That"
+                                    + " takes store format " + StoreLimits.SEPARATION_FORMAT + ", but its group has "
+                                    + group.group().description().getStoreFormat()
+                                    + "; finish the upgrade of all storage nodes, and do not set their storage.max-format lower"));
         }
         return GroupIds.recovered(cluster)
                 .migrationTarget(cluster, resource)
@@ -91,7 +97,30 @@ final class VolumeEncryption {
     private static boolean hasToMigrate(Volume resource, StorageCluster cluster, GroupVolumes group) {
         return resource.getSpec().encryption() != null
                 && !group.group().keys().exist()
-                && GroupIds.recovered(cluster).isOfPool(cluster, group.id());
+                && GroupIds.recovered(cluster).isShared(cluster, resource, group.id());
+    }
+
+    /** A group has one key, so spec.encryption of a clone has no effect while the Volume of its encrypted source decides. */
+    private static Optional<Explanation> otherKey(
+            Volume resource, GroupVolumes group, io.moorage.protocol.v1.Volume stored) {
+        Encryption spec = resource.getSpec().encryption();
+        KeyRing ring = group.group().keys().ring();
+        if (spec == null
+                || ring.getOwnerUid().isEmpty()
+                || ring.getOwnerUid().equals(resource.getMetadata().getUid())
+                || ring.getSource().equals(KeySources.sourceOf(spec))
+                        && ring.getCompleteGeneration() >= Objects.requireNonNullElse(spec.keyGeneration(), 1)) {
+            return Optional.empty();
+        }
+        return group.volumes().stream()
+                .filter(other -> other.getId() < stored.getId() && !other.hasTombstone())
+                .findFirst()
+                .map(source -> new Explanation(
+                        "SharesKey",
+                        "it is encrypted already, as a clone with the key of volume "
+                                + source.getSpec().getName()
+                                + ", and its own spec.encryption takes effect only when that Volume is deleted. Remove"
+                                + " spec.encryption, or copy the files into a new encrypted Volume"));
     }
 
     private static Optional<Explanation> keyProblem(GroupSnapshot group) {
@@ -122,7 +151,7 @@ final class VolumeEncryption {
             int active = stored.getSpec().getForm().getKeyGeneration();
             Optional<Explanation> pending = problem(resource, cluster, group, stored)
                     .or(() -> hasToMigrate(resource, cluster, group)
-                            ? Optional.of(new Explanation(MIGRATING, describeMigration(stored)))
+                            ? Optional.of(new Explanation(MIGRATING, describeMigration(group, stored)))
                             : Optional.empty())
                     .or(() -> remainingWork(resource, group, stored).map(work -> new Explanation("Rewriting", work)));
             next.keyGeneration(active == 0 ? null : active);
@@ -147,9 +176,20 @@ final class VolumeEncryption {
                 .isPresent();
     }
 
-    private static String describeMigration(io.moorage.protocol.v1.Volume stored) {
+    private static String describeMigration(GroupVolumes group, io.moorage.protocol.v1.Volume stored) {
+        Optional<io.moorage.protocol.v1.Volume> clone = VolumeSeparation.unfinishedClone(stored, group.volumes());
+        if (clone.isPresent()) {
+            return "it waits until clone " + clone.get().getSpec().getName() + " has all its records";
+        }
         if (!stored.hasMigration()) {
             return "it needs a Raft group of its own, which is being created and encrypted";
+        }
+        if (VolumeMigration.sharesData(stored)) {
+            return "the data that it shares with other volumes is being copied; "
+                    + (stored.getBorrowedExtents() + stored.getLentExtents()) + " shared extents are left"
+                    + FormRewrite.obstacle(group.cluster(), group.id(), stored)
+                            .map(obstacle -> ", and wait because " + obstacle)
+                            .orElse(", to be copied at the pace of spec.rebalancing");
         }
         long extents = VolumeMigration.extentsAtHome(stored);
         return "it is being copied to group " + GroupId.of(stored.getMigration().getTargetGroupId())

@@ -69,6 +69,7 @@ import io.moorage.operator.volume.SnapshotReconciler;
 import io.moorage.operator.volume.VolumeCatalogs;
 import io.moorage.operator.volume.VolumeReconciler;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Member;
 import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.DocumentedMetrics;
@@ -334,6 +335,15 @@ class StorageClusterReconcilerTest {
             VolumeStore files = nodes.client().store(former);
             Kv keys = nodes.client().kv(former);
             byte[] large = TestFiles.content(300_000);
+            TestFiles.put(files, "shared", large, call);
+            Command.Builder cloning = Command.newBuilder().setVolumeId(former.id());
+            cloning.getStartCloneBuilder().getSpecBuilder().setName("clone");
+            VolumeStore clone = nodes.client()
+                    .store(VolumeRef.of(
+                            former.group(),
+                            nodes.client()
+                                    .submit(former.group(), cloning.build(), call)
+                                    .getVolume()));
             TestFiles.put(files, "Merger-Plan", large, call);
             keys.put("password", ByteString.copyFromUtf8("hunter2pass"), Kv.KvPutOptions.DEFAULT, call);
             long lease = keys.grantLease(Duration.ofHours(1), call).getId();
@@ -386,7 +396,7 @@ class StorageClusterReconcilerTest {
                     .isEqualTo("hunter2pass");
             assertThat(keys.changes(Kv.ChangeQuery.fromOldest(), Duration.ZERO)
                             .changes()
-                            .get(0)
+                            .get(1)
                             .getKey())
                     .isEqualTo("Merger-Plan");
             await().atMost(PATIENCE).untilAsserted(() -> {
@@ -401,7 +411,9 @@ class StorageClusterReconcilerTest {
             audit.audit(cluster, former.group());
             assertThat(audit.audit(cluster, GroupId.parse(status.group())))
                     .extracting(ExtentAudit.Findings::extents, ExtentAudit.Findings::lost)
-                    .containsExactly(2L, 0L);
+                    .containsExactly(3L, 0L);
+            assertThat(TestFiles.get(files, "shared", call)).isEqualTo(large);
+            assertThat(TestFiles.get(clone, "shared", call)).isEqualTo(large);
             assertThat(TestFiles.get(files, "Merger-Plan", call)).isEqualTo(large);
             assertThat(TestFiles.get(files, "later", call)).isEqualTo(large);
         }

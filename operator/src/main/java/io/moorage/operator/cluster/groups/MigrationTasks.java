@@ -134,8 +134,9 @@ public final class MigrationTasks {
                             && ids.current(GroupId.parse(each.getStatus().group()))
                                     .equals(source))
                     .findFirst();
-            Optional<GroupId> wanted = resource.filter(each -> !VolumeMigration.sharesData(volume))
-                    .flatMap(each -> ids.migrationTarget(cluster, each));
+            boolean isPlain = led(source).filter(group -> !group.keys().exist()).isPresent();
+            Optional<GroupId> wanted =
+                    resource.filter(each -> isPlain).flatMap(each -> ids.migrationTarget(cluster, each));
             if (resource.filter(CustomResources::isPaused).isPresent()
                     && !volume.getMigration().getSealed()) {
                 return;

@@ -1,10 +1,7 @@
-# refused by: cel
-# field: spec.encryption
-# message: must be omitted for a clone
 apiVersion: moorage.io/v1beta1
 kind: Volume
 metadata:
-  name: main
+  name: encrypted-copy
 spec:
   clusterRef:
     name: main
