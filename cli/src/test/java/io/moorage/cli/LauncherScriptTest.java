@@ -1,0 +1,212 @@
+package io.moorage.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the script {@code moorage} on a mock machine, whose Javas and Maven are scripts that log their calls. */
+class LauncherScriptTest {
+    private static final String MAC_JDK = "Library/Java/JavaVirtualMachines/a.jdk/Contents/Home";
+
+    private final Map<String, String> environment = new HashMap<>();
+    private Path root;
+    private Path log;
+    private Path launcher;
+
+    private record Result(int status, String output) {}
+
+    @BeforeEach
+    void createMachine(@TempDir Path temporary) throws IOException {
+        root = temporary.toRealPath().resolve("a machine");
+        log = temporary.resolve("calls");
+        Files.createFile(log);
+        // The script searches directories of the mock machine only.
+        String inRoot = Matcher.quoteReplacement("\"" + root + "\"");
+        launcher = executable(
+                "checkout/moorage",
+                Files.readString(Path.of("../moorage"))
+                        .replaceAll("(?<=[ ={,])(?=/usr/(lib|bin|local)|/opt/)", inRoot)
+                        .replace("{,", "{" + "\"" + root + "\","));
+        Files.writeString(root.resolve("checkout/pom.xml"), "  <version>1</version>\n");
+        script("checkout/mvnw", "echo \"built with $JAVA_HOME\" >>\"$LOG\"; mkdir -p cli/target/moorage/lib");
+        Files.createDirectories(root.resolve("usr/bin"));
+        for (String tool : List.of("bash", "find", "sed", "ls", "head", "mkdir", "mv", "touch")) {
+            Files.createSymbolicLink(root.resolve("usr/bin/" + tool), hostTool(tool));
+        }
+        script("usr/bin/readlink", "case $1 in -*) exit 1 ;; esac; exec " + hostTool("readlink") + " \"$1\"");
+        environment.put("PATH", root.resolve("shims") + ":" + root.resolve("usr/bin"));
+        environment.put("HOME", root.resolve("home").toString());
+        environment.put("LANG", "C.UTF-8");
+        environment.put("LOG", log.toString());
+    }
+
+    @Test
+    void theNewestInstalledJdkIsFoundWithoutStartingAJvm() throws Exception {
+        Path old = java("usr/lib/jvm/17", 17, true);
+        Path newest = java("usr/lib/jvm/25", 25, true);
+        java("usr/lib/jvm/8", 1, true);
+        Files.createSymbolicLink(root.resolve("usr/bin/java"), old.resolve("bin/java"));
+        assertRuns(newest, newest);
+        assertThat(calls()).noneMatch(call -> call.startsWith("asked"));
+    }
+
+    @Test
+    void theStubOfMacOsIsNotTakenForAJdk() throws Exception {
+        environment.put("OSTYPE", "darwin23");
+        Path jdk = java(MAC_JDK, 21, true);
+        stub(jdk);
+        assertRuns(jdk, jdk);
+        assertThat(calls()).noneMatch(call -> call.startsWith("asked"));
+    }
+
+    @Test
+    void theStubLeadsToAJdkElsewhereEvenIfJavaHomeIsItsOwnDirectory() throws Exception {
+        environment.put("OSTYPE", "darwin23");
+        environment.put("JAVA_HOME", root.resolve("usr").toString());
+        Path jdk = java("elsewhere/jdk", 21, true);
+        stub(jdk);
+        assertRuns(jdk, jdk);
+    }
+
+    @Test
+    void aFailingStubIsSkippedAndALackOfJavaIsReported() throws Exception {
+        script("usr/bin/java", "echo 'Unable to locate a Java Runtime.' >&2; exit 1");
+        for (String system : List.of("darwin23", "linux-gnu")) {
+            environment.put("OSTYPE", system);
+            assertFails("no JDK 17 or newer was found");
+        }
+        Path jdk = java("opt/homebrew/opt/openjdk@21", 21, true);
+        assertRuns(jdk, jdk);
+    }
+
+    @Test
+    void aShimLeadsToItsJdk() throws Exception {
+        java("usr/lib/jvm/17", 17, true);
+        Path jdk = java("home/.asdf/installs/java/21", 21, true);
+        script("shims/java", "exec '" + jdk + "/bin/java' \"$@\"");
+        assertRuns(jdk, jdk);
+    }
+
+    @Test
+    void aJreRunsTheCommandButDoesNotBuildIt() throws Exception {
+        Path jre = java("usr/lib/jvm/jre-21", 21, false);
+        assertFails("has no javac; install a JDK");
+        Path jdk = java("usr/lib/jvm/17", 17, true);
+        assertRuns(jdk, jre);
+    }
+
+    @Test
+    void moorageJavaIsObeyedOrRefused() throws Exception {
+        Path jdk = java("usr/lib/jvm/25", 25, true);
+        Path jre = java("elsewhere/jre", 17, false);
+        environment.put("MOORAGE_JAVA", root.resolve("missing").toString());
+        assertFails("MOORAGE_JAVA is '" + root.resolve("missing") + "'");
+        environment.put("MOORAGE_JAVA", java("elsewhere/old", 11, true) + "/bin/java");
+        assertFails("version 17 or newer");
+        environment.put("MOORAGE_JAVA", jre + "/bin/java");
+        assertRuns(jdk, jre);
+    }
+
+    @Test
+    void runsThroughARelativeLinkAndWithoutArguments() throws Exception {
+        Path jdk = java("usr/lib/jvm/17", 17, true);
+        launcher = Files.createSymbolicLink(root.resolve("usr/bin/moorage"), Path.of("../../checkout/moorage"));
+        assertThat(run().status()).isZero();
+        assertThat(calls()).contains("built with " + jdk, "ran " + jdk + " io.moorage.cli.MoorageCommand");
+    }
+
+    private void assertRuns(Path builder, Path runner) throws Exception {
+        Result result = run("status");
+        assertThat(result.status()).as(result.output()).isZero();
+        assertThat(calls()).contains("built with " + builder).last().isEqualTo("ran " + runner + " status");
+    }
+
+    private void assertFails(String message) throws Exception {
+        Result result = run("status");
+        assertThat(result.output()).contains(message);
+        assertThat(result.status()).isEqualTo(1);
+    }
+
+    private Result run(String... arguments) throws Exception {
+        List<String> command = new ArrayList<>(List.of(launcher.toString()));
+        command.addAll(List.of(arguments));
+        Path output = log.resolveSibling("output");
+        ProcessBuilder builder =
+                new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
+        builder.environment().clear();
+        builder.environment().putAll(environment);
+        Process process = builder.start();
+        try {
+            assertThat(process.waitFor(1, TimeUnit.MINUTES))
+                    .as("the script ends")
+                    .isTrue();
+            return new Result(process.exitValue(), Files.readString(output));
+        } finally {
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
+            process.destroyForcibly();
+        }
+    }
+
+    private List<String> calls() throws IOException {
+        return Files.readAllLines(log, UTF_8);
+    }
+
+    /** Installs a Java that logs its last argument, and returns its home. */
+    private Path java(String directory, int version, boolean hasCompiler) throws IOException {
+        Path home = root.resolve(directory);
+        script(directory + "/bin/java", "home='" + home + "' version=" + version + "\n" + """
+                if [ "$1" = -XshowSettings:properties ]; then
+                  echo "asked $home" >>"$LOG"
+                  printf 'Property settings:\\n    java.home = %s\\n    java.specification.version = %s\\n' "$home" $version >&2
+                else
+                  for last; do :; done
+                  echo "ran $home $last" >>"$LOG"
+                fi""");
+        Files.writeString(
+                home.resolve("release"), "JAVA_VERSION=\"" + version + ".0.1\"\nJAVA_VERSION_DATE=\"2025-01-21\"\n");
+        if (hasCompiler) {
+            script(directory + "/bin/javac", "exit 0");
+        }
+        return home;
+    }
+
+    /** Installs /usr/bin/java and javac as macOS has them. */
+    private void stub(Path defaultJdk) throws IOException {
+        for (String tool : List.of("java", "javac")) {
+            script("usr/bin/" + tool, "exec \"${JAVA_HOME:-" + defaultJdk + "}/bin/" + tool + "\" \"$@\"");
+        }
+    }
+
+    private void script(String path, String body) throws IOException {
+        executable(path, "#!/bin/sh\n" + body + "\n");
+    }
+
+    private Path executable(String path, String content) throws IOException {
+        Path file = root.resolve(path);
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, content);
+        return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+    }
+
+    private static Path hostTool(String name) {
+        return Stream.of("/bin", "/usr/bin")
+                .map(directory -> Path.of(directory, name))
+                .filter(Files::isExecutable)
+                .findFirst()
+                .orElseThrow();
+    }
+}
