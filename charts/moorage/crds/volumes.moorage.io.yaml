@@ -338,6 +338,12 @@ spec:
                         minLength: 1
                         pattern: "^[-A-Za-z0-9_]+(/[-A-Za-z0-9_]+)*$"
                         type: string
+                      namespace:
+                        description: "Namespace of Vault Enterprise or HCP Vault that has the transit engine and the auth method, such as admin. If omitted, the root namespace."
+                        maxLength: 256
+                        minLength: 1
+                        pattern: "^[-A-Za-z0-9_][-A-Za-z0-9_.]*(/[-A-Za-z0-9_][-A-Za-z0-9_.]*)*/?$"
+                        type: string
                       tokenSecretRef:
                         description: Secret whose entry vaultToken is a token of Vault. The operator does not renew it.
                         properties:
@@ -1368,6 +1374,11 @@ spec:
                         maxLength: 256
                         minLength: 1
                         pattern: "^[-A-Za-z0-9_]+(/[-A-Za-z0-9_]+)*$"
+                        type: string
+                      namespace:
+                        maxLength: 256
+                        minLength: 1
+                        pattern: "^[-A-Za-z0-9_][-A-Za-z0-9_.]*(/[-A-Za-z0-9_][-A-Za-z0-9_.]*)*/?$"
                         type: string
                       tokenSecretRef:
                         properties:

@@ -22,6 +22,12 @@ public record VaultTransit(
         @Pattern("^https://[-A-Za-z0-9.]+(:[0-9]+)?$")
         String address,
 
+        @JsonPropertyDescription(
+                "Namespace of Vault Enterprise or HCP Vault that has the transit engine and the auth method, such as admin. If omitted, the root namespace.")
+        @Size(min = 1, max = 256)
+        @Pattern("^[-A-Za-z0-9_][-A-Za-z0-9_.]*(/[-A-Za-z0-9_][-A-Za-z0-9_.]*)*/?$")
+        String namespace,
+
         @JsonPropertyDescription("Path at which the transit engine is mounted.")
         @Default("transit")
         @Size(min = 1, max = 256)

@@ -3,6 +3,7 @@ package io.moorage.operator.keys;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.common.collect.Comparators;
 import com.google.protobuf.ByteString;
 import io.moorage.crds.VaultTransit;
 import io.moorage.operator.keys.WrappingKey.Cause;
@@ -15,6 +16,9 @@ import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Base64;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -28,12 +32,22 @@ final class VaultKey implements WrappingKey {
     private static final int MAX_RESPONSE_BYTES = 16 << 10;
     private static final Pattern OTHER_KEY =
             Pattern.compile("message authentication failed|too old|too new|invalid key version");
+    private static final Duration MIN_LOGIN_PAUSE = Duration.ofMinutes(1);
+    private static final Duration MAX_LOGIN_PAUSE = Duration.ofHours(1);
 
     private final VaultTransit spec;
     private final KeySources sources;
+    private final InstantSource clock;
 
     /** From the Kubernetes auth method; null before the first sign-in. */
     private String token;
+
+    private Instant tokenExpires = Instant.MAX;
+
+    /** A refused token is kept until then. */
+    private Instant nextLogin = Instant.MIN;
+
+    private Duration loginPause = MIN_LOGIN_PAUSE;
 
     private String trustedPem = "";
 
@@ -43,6 +57,11 @@ final class VaultKey implements WrappingKey {
     private record Reply(int status, JsonNode body) {}
 
     VaultKey(VaultTransit spec, KeySources sources) {
+        this(spec, sources, InstantSource.system());
+    }
+
+    VaultKey(VaultTransit spec, KeySources sources, InstantSource clock) {
+        this.clock = clock;
         this.spec = spec;
         this.sources = sources;
     }
@@ -81,12 +100,33 @@ final class VaultKey implements WrappingKey {
             throw failure(Cause.UNKNOWN, "add the address to spec.vaultAddresses of the StorageCluster");
         }
         String path = spec.mount() + "/" + operation + "/" + spec.key();
-        Reply reply = post(path, body, token());
-        if (reply.status == HttpURLConnection.HTTP_FORBIDDEN && token != null) {
-            token = null;
-            reply = post(path, body, token());
-        }
+        Reply reply = spec.kubernetesAuth() == null ? post(path, body, token()) : postSignedIn(path, body);
         return check(operation, reply).path("data");
+    }
+
+    /**
+     * Vault answers 403 both to a revoked token and to one whose policy is wrong. A new login helps with the first, and with the second
+     * only after the role was changed. Each creates a lease, of 32 days by default. So the old token is revoked, and when a new one is
+     * refused too, the next login waits: 1 min, doubling to 1 h while tokens cannot be revoked.
+     */
+    private Reply postSignedIn(String path, Map<String, String> body) throws UnusableKeyException {
+        Instant now = clock.instant();
+        if (token != null && now.isBefore(tokenExpires)) {
+            Reply reply = post(path, body, token);
+            if (reply.status != HttpURLConnection.HTTP_FORBIDDEN || now.isBefore(nextLogin)) {
+                return reply;
+            }
+            if (post("auth/token/revoke-self", Map.of(), token).status < HttpURLConnection.HTTP_MULT_CHOICE) {
+                loginPause = MIN_LOGIN_PAUSE;
+            }
+        }
+        token = null;
+        Reply reply = post(path, body, token());
+        if (reply.status == HttpURLConnection.HTTP_FORBIDDEN) {
+            nextLogin = now.plus(loginPause);
+            loginPause = Comparators.min(loginPause.multipliedBy(2), MAX_LOGIN_PAUSE);
+        }
+        return reply;
     }
 
     private String token() throws UnusableKeyException {
@@ -99,9 +139,11 @@ final class VaultKey implements WrappingKey {
             // With this audience, a server that poses as Vault can use the token neither at Kubernetes nor at the real
             // Vault.
             String jwt = sources.serviceAccountToken(auth.serviceAccountRef(), "moorage:" + spec.address());
-            token = check("login", post("auth/" + auth.mount() + "/login", Map.of("role", auth.role(), "jwt", jwt), ""))
-                    .at("/auth/client_token")
-                    .asText();
+            JsonNode login = check(
+                    "login", post("auth/" + auth.mount() + "/login", Map.of("role", auth.role(), "jwt", jwt), ""));
+            token = login.at("/auth/client_token").asText();
+            int seconds = login.at("/auth/lease_duration").asInt();
+            tokenExpires = seconds > 0 ? clock.instant().plusSeconds(seconds) : Instant.MAX;
         }
         return token;
     }
@@ -122,7 +164,7 @@ final class VaultKey implements WrappingKey {
         throw failure(
                 Cause.UNKNOWN,
                 operation + " has failed with status " + reply.status + " (" + error
-                        + "); check Vault, the key and the operator's policy");
+                        + "); check Vault, the namespace, the key and the operator's policy");
     }
 
     private Reply post(String path, Map<String, String> body, String vaultToken) throws UnusableKeyException {
@@ -138,6 +180,9 @@ final class VaultKey implements WrappingKey {
             connection.setReadTimeout(TIMEOUT_MS);
             connection.setRequestProperty("Content-Type", "application/json");
             connection.setRequestProperty("X-Vault-Token", vaultToken);
+            if (spec.namespace() != null) {
+                connection.setRequestProperty("X-Vault-Namespace", spec.namespace());
+            }
             connection.setDoOutput(true);
             JSON.writeValue(connection.getOutputStream(), body);
             int status = connection.getResponseCode();

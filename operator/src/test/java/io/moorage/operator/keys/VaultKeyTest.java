@@ -51,19 +51,19 @@ class VaultKeyTest {
             Reference secret = new Reference("vault");
             KeySources sources =
                     new KeySources(kubernetes.client(), kubernetes.namespace(), List.of("https://" + address));
-            WrappingKey key =
-                    new VaultKey(new VaultTransit("https://" + address, null, "k", secret, secret, null), sources);
+            WrappingKey key = new VaultKey(
+                    new VaultTransit("https://" + address, null, null, "k", secret, secret, null), sources);
             DataKey data = DataKey.random();
             ByteString first = key.wrap(data);
             assertThat(key.unwrap(first).key().secret()).isEqualTo(data.secret());
             assertThat(key.unwrap(first).isCurrent()).isTrue();
             assertFails(
-                    new VaultKey(new VaultTransit("https://" + address, null, "k", null, secret, null), sources),
+                    new VaultKey(new VaultTransit("https://" + address, null, null, "k", null, secret, null), sources),
                     first,
                     Cause.UNKNOWN);
 
             assertThatThrownBy(() -> new VaultKey(
-                                    new VaultTransit("https://other", null, "k", secret, secret, null), sources)
+                                    new VaultTransit("https://other", null, null, "k", secret, secret, null), sources)
                             .wrap(data))
                     .hasMessageContaining("spec.vaultAddresses");
 
