@@ -12,6 +12,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.http.HttpException;
+import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.io.Connection;
@@ -20,6 +24,7 @@ import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.ProxyConnectionFactory;
+import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
@@ -35,7 +40,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
+    /** For all headers but Authorization. */
     private static final int MAX_HEADER_BYTES = 16 * 1024;
+    /** Additional room for a token of 20,000 characters, in Authorization or in the query of an STS request. */
+    private static final int MAX_TOKEN_BYTES = 24 * 1024;
+
     private static final int MAX_THREADS = 400;
     /** Before JEP 491 a virtual thread that blocks in a monitor also blocks its carrier thread. */
     private static final int FIRST_JDK_WITH_JEP_491 = 24;
@@ -115,7 +124,8 @@ public final class Listener {
     private static ServerConnector connector(Server jetty, String host, int port, SSLContext tls, ApiConfig config) {
         HttpConfiguration http = new HttpConfiguration();
         http.setUriCompliance(UriCompliance.UNSAFE);
-        http.setRequestHeaderSize(MAX_HEADER_BYTES);
+        http.setRequestHeaderSize(MAX_HEADER_BYTES + MAX_TOKEN_BYTES);
+        http.addCustomizer((request, responseHeaders) -> checkHeaderSize(request));
         http.setSendServerVersion(false);
         http.setSendDateHeader(true);
         http.setOutputBufferSize(64 * 1024);
@@ -137,6 +147,19 @@ public final class Listener {
         connector.setIdleTimeout(config.limits().idleSeconds() * 1000L);
         connector.setAcceptQueueSize(1024);
         return connector;
+    }
+
+    private static Request checkHeaderSize(Request request) {
+        int bytes = 0;
+        for (HttpField field : request.getHeaders()) {
+            if (field.getHeader() != HttpHeader.AUTHORIZATION) {
+                bytes += field.getName().length() + field.getValue().length();
+            }
+        }
+        if (bytes > MAX_HEADER_BYTES) {
+            throw new HttpException.RuntimeException(HttpStatus.REQUEST_HEADER_FIELDS_TOO_LARGE_431);
+        }
+        return request;
     }
 
     /** Allows TLS 1.2 too for third-party clients, with the ciphers that Jetty considers safe. */

@@ -28,6 +28,24 @@ class ListenerTest {
                 "10.0.0.0/8, PROXY TCP4 192.0.2.7 192.0.2.1 4711 80, 400 Bad Request",
             })
     void onlyTrustedProxiesNameTheClient(String trusted, String announcement, String answer) throws Exception {
+        assertThat(send(trusted, (announcement == null ? "" : announcement + "\r\n") + "GET / HTTP/1.1\r\n"))
+                .contains(answer);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, 20000, 16000, 200",
+        "20000, 0, 16000, 200",
+        "0, 0, 17000, 431",
+        "0, 50000, 0, 431",
+    })
+    void theLongestTokenFitsBesideTheOtherHeaders(int inQuery, int inHeader, int others, int status) throws Exception {
+        String head = "GET /?WebIdentityToken=" + "t".repeat(inQuery) + " HTTP/1.1\r\nAuthorization: Bearer "
+                + "t".repeat(inHeader) + "\r\nX-Empty:\r\nX-Other: " + "x".repeat(others) + "\r\n";
+        assertThat(send("10.0.0.0/8", head)).startsWith("HTTP/1.1 " + status);
+    }
+
+    private String send(String trusted, String head) throws Exception {
         ApiConfig config = ApiConfig.load(
                 Files.writeString(
                         directory.resolve("api.yaml"),
@@ -44,11 +62,9 @@ class ListenerTest {
                         "/", context -> context.result(context.req().getRemoteAddr())));
         server.start();
         try (Socket socket = new Socket("127.0.0.1", port)) {
-            String request = (announcement == null ? "" : announcement + "\r\n")
-                    + "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+            String request = head + "Host: localhost\r\nConnection: close\r\n\r\n";
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-            assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
-                    .contains(answer);
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
         } finally {
             server.stop();
         }

@@ -91,8 +91,13 @@ final class TokenIssuer {
                 // There is nothing to close: no connection stays open between requests.
             }
         };
-        processor.setJWSTypeVerifier(
-                new DefaultJOSEObjectTypeVerifier<>(JOSEObjectType.JWT, new JOSEObjectType("at+jwt"), null));
+        // The prefix "application/" is optional (RFC 7515, section 4.1.9; RFC 9068, section 4).
+        processor.setJWSTypeVerifier(new DefaultJOSEObjectTypeVerifier<>(
+                JOSEObjectType.JWT,
+                new JOSEObjectType("application/jwt"),
+                new JOSEObjectType("at+jwt"),
+                new JOSEObjectType("application/at+jwt"),
+                null));
         processor.setJWSKeySelector(new JWSVerificationKeySelector<>(
                 ALGORITHMS,
                 JWKSourceBuilder.create(keys)

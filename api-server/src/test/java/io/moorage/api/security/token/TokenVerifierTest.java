@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
@@ -131,6 +133,26 @@ class TokenVerifierTest {
         refuse(people.token("ann", "mail", Map.of("email", "a@b.example", "email_verified", false)), "not verified");
         refuse(people.token("ann", "mail", Map.of("email", List.of("a"))), "wrong type");
         refuse(cluster.token("system:node:one", "moorage", Map.of()), "ServiceAccount");
+    }
+
+    /** RFC 9068, section 4. */
+    @Test
+    void typesOfAccessTokensAreAcceptedAndOthersRefused() throws Exception {
+        for (String type : List.of("JWT", "application/jwt", "at+jwt", "at+JWT", "application/at+jwt")) {
+            assertThat(verifier.verify(tokenOfType(type)).name()).as(type).isEqualTo("ann");
+        }
+        refuse(tokenOfType("logout+jwt"), "not valid");
+    }
+
+    private String tokenOfType(String type) throws JOSEException, ParseException {
+        SignedJWT plain = SignedJWT.parse(people.token("ann", CLIENT, Map.of()));
+        SignedJWT typed = new SignedJWT(
+                new JWSHeader.Builder(plain.getHeader())
+                        .type(new JOSEObjectType(type))
+                        .build(),
+                plain.getJWTClaimsSet());
+        typed.sign(new RSASSASigner(people.key()));
+        return typed.serialize();
     }
 
     /** RFC 8725, section 2.1. */
