@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.slf4j.LoggerFactory;
 
 /**
  * The configuration of an API server. In every section 0 and null stand for the default. Immutable.
@@ -302,6 +303,11 @@ public record ApiConfig(
                     domain,
                     DNS_LABEL + "([.]" + DNS_LABEL + ")*",
                     "the name of a host, such as s3.example.org");
+        }
+        if (settings.text("s3.default-volume", null) != null) {
+            LoggerFactory.getLogger(ApiConfig.class)
+                    .warn(
+                            "s3.default-volume has no effect, because each new bucket is a volume of its own; remove the key");
         }
         checkKeys(settings, "s3.encryption-keys-file", s3.encryptionKeysFile());
         return s3;

@@ -47,6 +47,14 @@ class ApiConfigTest {
     }
 
     @Test
+    void theFormerDefaultVolumeOfS3DoesNotStopTheServer() throws Exception {
+        assertThat(load("{kubernetes: {cluster: c}, s3: {default-volume: shared, region: eu}}", LOCAL)
+                        .s3()
+                        .region())
+                .isEqualTo("eu");
+    }
+
+    @Test
     void acceptsNetworksAsListOrAsTextWithCommas() throws Exception {
         List<IpRange> networks = List.of(
                 IpRange.parse("10.0.0.0/8").orElseThrow(), IpRange.parse("::1").orElseThrow());
