@@ -1,8 +1,11 @@
 package io.moorage.node.extent;
 
+import io.moorage.node.disk.NoSpaceErrors;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
 
 /** What extent files need beyond the JDK's channels; tests inject failures through it. Implementations are thread-safe. */
 @FunctionalInterface
@@ -28,7 +31,7 @@ public interface Disk {
 
     /**
      * Whether a write failed because the disk or the quota is full. Neither the JDK nor RocksDB's exceptions carry the error
-     * number reliably, so this looks at the message of the operating system.
+     * number reliably, so this looks at the message of the operating system, in any language.
      *
      * <p>False if a sync failed, whatever its reason: which bytes it lost is unknown, so the disk counts as broken.
      */
@@ -36,8 +39,10 @@ public interface Disk {
         boolean full = false;
         int depth = 0;
         for (Throwable each = thrown; each != null && depth < 32; each = each.getCause(), depth++) {
-            String message = String.valueOf(each.getMessage());
-            full |= message.contains("No space left") || message.contains("Disk quota exceeded");
+            full |= NoSpaceErrors.isIn(String.valueOf(each.getMessage()))
+                    || each instanceof RocksDBException rocks
+                            && rocks.getStatus() != null
+                            && rocks.getStatus().getSubCode() == Status.SubCode.NoSpace;
             for (StackTraceElement frame : each.getStackTrace()) {
                 if (frame.getMethodName().equals("force")) {
                     return false;
