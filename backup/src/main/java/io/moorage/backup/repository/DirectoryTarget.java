@@ -1,5 +1,6 @@
 package io.moorage.backup.repository;
 
+import io.moorage.protocol.SystemFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -106,7 +107,8 @@ final class DirectoryTarget implements Target {
     public List<String> listPaths(String name) throws IOException {
         List<String> paths = new ArrayList<>();
         // Files.walk would fail if another process renamed or deleted a file meanwhile.
-        try (DirectoryStream<Path> children = Files.newDirectoryStream(directory.resolve(name))) {
+        try (DirectoryStream<Path> children =
+                Files.newDirectoryStream(directory.resolve(name), child -> !SystemFiles.isSystemFile(child))) {
             for (Path child : children) {
                 String path = name + "/" + child.getFileName();
                 paths.addAll(isDirectory(child) ? listPaths(path) : List.of(path));

@@ -6,6 +6,7 @@ import io.moorage.localkubernetes.Kubeconfig;
 import io.moorage.localkubernetes.LocalKubernetes;
 import io.moorage.localkubernetes.controllers.VolumeClaims;
 import io.moorage.localkubernetes.server.PrivateFiles;
+import io.moorage.protocol.SystemFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,6 +71,7 @@ public final class ClusterDirectory {
         try (var entries = Files.list(directory)) {
             Optional<Path> foreign = entries.filter(entry -> !Set.of(LOCK, BACKUP_KEY)
                             .contains(entry.getFileName().toString()))
+                    .filter(entry -> !SystemFiles.isSystemFile(entry))
                     .findFirst();
             if (foreign.isPresent()) {
                 throw Failure.of(

@@ -44,6 +44,15 @@ class LocalClusterTest {
     }
 
     @Test
+    void directoryWithFilesOfTheSystemCountsAsEmpty() throws Exception {
+        Files.createFile(directory.resolve(".DS_Store"));
+        Files.createDirectory(directory.resolve("lost+found"));
+        Files.createDirectory(directory.resolve(".zfs"));
+        LocalCluster.create(directory, 1, 0, FreePorts.cluster(), 128);
+        assertThat(directory.resolve(ClusterFile.NAME)).exists();
+    }
+
+    @Test
     void lockAllowsOneCommandAtATime() throws Exception {
         try (Closeable held = ClusterDirectory.lock(directory)) {
             assertThatThrownBy(() -> ClusterDirectory.lock(directory)).hasMessageContaining("another command");

@@ -3,6 +3,7 @@ package io.moorage.node.disk;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.moorage.protocol.SystemFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -74,6 +75,7 @@ public final class StorageDirectory implements AutoCloseable {
      *     holds files of another program
      */
     public static StorageDirectory open(Path root, String nodeName) throws UnusableException {
+        NoSpaceErrors.load();
         FileChannel lock = null;
         try {
             Files.createDirectories(root);
@@ -160,13 +162,11 @@ public final class StorageDirectory implements AutoCloseable {
         if (Files.exists(file)) {
             return read(file, nodeName);
         }
-        try (var entries = Files.list(root)) {
-            boolean foreign = entries.map(p -> p.getFileName().toString())
-                    .anyMatch(n -> !n.equals("lock") && !n.equals("lost+found") && !n.equals("node.json.new"));
-            if (foreign) {
+        for (Path entry : SystemFiles.listOthers(root)) {
+            if (!entry.endsWith("lock") && !entry.endsWith("node.json.new")) {
                 throw new UnusableException(
-                        "storage directory " + root
-                                + " has files but no node.json: it is damaged or belongs to another "
+                        "storage directory " + root + " contains " + entry.getFileName()
+                                + " but no node.json: it is damaged or belongs to another "
                                 + "program; set storage.directory to an empty directory",
                         null);
             }

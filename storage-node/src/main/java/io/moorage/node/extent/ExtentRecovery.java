@@ -1,6 +1,7 @@
 package io.moorage.node.extent;
 
 import com.sun.nio.file.ExtendedOpenOption;
+import io.moorage.protocol.SystemFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -48,9 +49,9 @@ final class ExtentRecovery {
         boolean unsealed = false;
         Map<FileId, Long> sizes = new HashMap<>();
         List<Path> suspects = new ArrayList<>();
-        for (Path volumeDirectory : list(directory.resolve("volumes"))) {
+        for (Path volumeDirectory : SystemFiles.listOthers(directory.resolve("volumes"))) {
             long volume = Long.parseUnsignedLong(volumeDirectory.getFileName().toString(), 16);
-            for (Path file : list(volumeDirectory)) {
+            for (Path file : SystemFiles.listOthers(volumeDirectory)) {
                 String name = file.getFileName().toString();
                 if (!name.endsWith(".ext")) {
                     continue;
@@ -207,11 +208,5 @@ final class ExtentRecovery {
             // Reads until the buffer is full or the file ends.
         }
         return buffer.flip();
-    }
-
-    private static List<Path> list(Path directory) throws IOException {
-        try (var entries = Files.list(directory)) {
-            return entries.sorted().toList();
-        }
     }
 }

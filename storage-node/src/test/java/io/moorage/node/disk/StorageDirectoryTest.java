@@ -3,8 +3,11 @@ package io.moorage.node.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.moorage.node.raft.recovery.SupersededGroups;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +27,27 @@ class StorageDirectoryTest {
         try (StorageDirectory other = StorageDirectory.open(directory.resolve("b"), "n")) {
             assertThat(other.identity().id()).startsWith("n.").isNotEqualTo(first);
         }
+    }
+
+    @Test
+    void whatFileSystemsShowOnANewDiskDoesNotCount() throws Exception {
+        for (String name :
+                List.of("lost+found", ".snapshot", ".zfs", ".snap", ".fseventsd", ".Trash-1000", "$RECYCLE.BIN")) {
+            Files.createDirectories(directory.resolve(name).resolve("hourly.0"));
+        }
+        for (String name : List.of(".DS_Store", "._lock", "aquota.user", ".nfs000000000189806400000085")) {
+            Files.createFile(directory.resolve(name));
+        }
+        Path hidden = Files.createDirectory(directory.resolve(".git"));
+        assertThatThrownBy(() -> StorageDirectory.open(directory, "n"))
+                .hasMessageContaining("contains .git but no node.json");
+        Files.delete(hidden);
+        try (StorageDirectory opened = StorageDirectory.open(directory, "n")) {
+            Files.createDirectory(opened.successions().resolve(".snapshot"));
+            Files.createFile(opened.successions().resolve(".DS_Store"));
+            assertThat(new SupersededGroups(opened).contains(UUID.randomUUID())).isFalse();
+        }
+        assertThat(directory.resolve(".snapshot/hourly.0")).exists();
     }
 
     @Test

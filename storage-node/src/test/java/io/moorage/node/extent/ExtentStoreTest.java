@@ -453,6 +453,18 @@ class ExtentStoreTest {
     }
 
     /** Reopens the store with an empty index, as if it had never been flushed. */
+    @Test
+    void filesOfTheSystemAreNoExtents() throws Exception {
+        byte[] data = data(100_000, 4);
+        ExtentKey key = write(1, 1, data, data.length);
+        Path file = files().get(0);
+        Files.createFile(file.resolveSibling("._" + file.getFileName()));
+        Files.createFile(directory.resolve("volumes/.DS_Store"));
+        Files.createDirectory(directory.resolve("volumes/.snapshot"));
+        reopenAfterCrash();
+        assertThat(read(key, 0, data.length)).isEqualTo(data);
+    }
+
     private void reopenAfterCrash() throws IOException {
         store.close();
         try (var files = Files.walk(directory.resolve("index"))) {

@@ -1,6 +1,7 @@
 package io.moorage.node.raft.log;
 
 import io.moorage.node.disk.DurableFiles;
+import io.moorage.protocol.SystemFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -201,8 +202,6 @@ public final class LogInspection {
     }
 
     static List<Path> list(Path directory) throws IOException {
-        try (var entries = Files.list(directory)) {
-            return entries.sorted().toList();
-        }
+        return SystemFiles.listOthers(directory);
     }
 }

@@ -7,6 +7,7 @@ import io.moorage.node.raft.log.LogInspection;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.SystemFiles;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaState;
 import java.io.IOException;
@@ -234,8 +235,8 @@ public final class StoppedReplicas {
     synchronized void erase(UUID group, Path data) throws IOException {
         checkNotRewriting(group);
         stopDamaged(group, "it is being erased");
-        try (var parts = Files.list(data)) {
-            for (Path part : parts.filter(Files::isDirectory).toList()) {
+        for (Path part : SystemFiles.listOthers(data)) {
+            if (Files.isDirectory(part)) {
                 DurableFiles.deleteTree(part);
             }
         }

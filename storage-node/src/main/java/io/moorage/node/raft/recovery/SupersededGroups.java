@@ -4,6 +4,7 @@ import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.log.LogInspection;
 import io.moorage.node.raft.ratis.RatisClient;
+import io.moorage.protocol.SystemFiles;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,7 +59,7 @@ public final class SupersededGroups {
         try (var files = Files.list(directory.successions())) {
             for (Path file : files.toList()) {
                 String name = file.getFileName().toString();
-                if (!name.endsWith(".new")) {
+                if (!name.endsWith(".new") && !SystemFiles.isSystemFile(file)) {
                     String[] fields = Files.readString(file).trim().split(" ");
                     UUID group = UUID.fromString(name);
                     successions.put(
