@@ -6,6 +6,7 @@ import io.moorage.backup.replication.ReplicationTarget.SharedPrefix;
 import io.moorage.client.EntryReader;
 import io.moorage.client.VolumeStore;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
@@ -131,7 +132,7 @@ final class RoundTransfer {
             if (!round.getLastKey().equals(session.getIncoming().getLastKey())) {
                 target.advance(session, round.build());
             }
-            throw new IOException("cannot send '" + key + "': " + e.getCause().getMessage(), e.getCause());
+            throw new IOException("cannot send '" + key + "': " + Reasons.of(e.getCause()), e.getCause());
         }
     }
 
