@@ -72,8 +72,8 @@ public final class HealthApi {
     }
 
     /**
-     * Reports Unavailable if a volume is, or if the volumes are not known; Degraded if a volume is, a node does not answer, or the
-     * control plane has trouble; else Ready.
+     * Reports Unavailable if a volume is, or if the volumes are not known; Degraded if a volume is, a node does not answer, a group
+     * lacks a member, or the control plane has trouble; else Ready.
      */
     public void report(HttpExchange exchange) throws IOException {
         boolean unavailable = false;
@@ -90,10 +90,11 @@ public final class HealthApi {
         }
         List<ManagedNode> nodes = plane.nodes();
         degraded |= nodes.stream().anyMatch(node -> !node.view().reachable());
-        String trouble = plane.trouble();
-        if (!trouble.isEmpty()) {
-            degraded = true;
-            reason = reason.isEmpty() ? trouble : reason + "; " + trouble;
+        for (String trouble : List.of(plane.trouble(), plane.missingReplicas())) {
+            if (!trouble.isEmpty()) {
+                degraded = true;
+                reason = reason.isEmpty() ? trouble : reason + "; " + trouble;
+            }
         }
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("status", unavailable ? "Unavailable" : degraded ? "Degraded" : "Ready");

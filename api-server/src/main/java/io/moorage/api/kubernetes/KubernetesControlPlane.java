@@ -6,6 +6,7 @@ import io.moorage.api.security.token.TokenVerifier;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.control.ControlPlane;
 import io.moorage.client.control.ControlPlane.ManagedNode;
 import io.moorage.client.control.ControlPlane.VolumeChange;
@@ -18,6 +19,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.Volume;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -256,6 +258,20 @@ public final class KubernetesControlPlane implements ControlPlane {
     @Override
     public String trouble() {
         return watch.trouble();
+    }
+
+    @Override
+    public String missingReplicas() {
+        ClusterSnapshot cluster = live.snapshot();
+        return watch.cluster().map(StorageCluster::getStatus).stream()
+                .flatMap(status -> status.groups().stream())
+                .filter(group -> group.replicas() != null)
+                .flatMap(group -> {
+                    GroupId id = cluster.current(GroupId.parse(group.id()));
+                    return cluster.missingMembers(id, group.replicas()).map(why -> "group " + id + ": " + why).stream();
+                })
+                .findFirst()
+                .orElse("");
     }
 
     @Override

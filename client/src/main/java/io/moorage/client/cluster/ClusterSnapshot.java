@@ -155,10 +155,31 @@ public final class ClusterSnapshot {
                     Optional<GroupSnapshot> group = group(id);
                     Optional<String> problem = group.isEmpty()
                             ? Optional.of("no storage node that answers has it")
-                            : group.get().problem(group.get().members().size());
+                            : group.get().problem(membersForData(group.get(), volume));
                     return problem.map(why -> "group " + id + " stores part of its data, and " + why).stream();
                 })
                 .findFirst();
+    }
+
+    /** Only a group between two sizes lacks a member for the volume. Data in a group of another size is relocated instead. */
+    private static int membersForData(GroupSnapshot group, Volume volume) {
+        return Math.max(
+                group.members().size(),
+                Math.min(group.replicationFactor(), volume.getSpec().getReplicas()));
+    }
+
+    /**
+     * Explains in a clause that a group has too few members, as after a recovery or while one is replaced; empty if it has enough. All
+     * its members may be healthy nevertheless.
+     *
+     * @param wanted how many it should have. Members for which the cluster has no nodes are not missed
+     */
+    public Optional<String> missingMembers(GroupId id, int wanted) {
+        int possible = Math.min(wanted, nodes.size() - 1 + nodes.size() % 2);
+        return group(id)
+                .map(group -> group.members().size())
+                .filter(members -> members > 0 && members < possible)
+                .map(members -> "it has " + members + " of " + wanted + " replicas");
     }
 
     /** Every member that any replica reports, former groups included; several of them may have the same node id. */

@@ -273,6 +273,11 @@ public interface ControlPlane extends AutoCloseable {
         return "";
     }
 
+    /** Names a group that has fewer members than it should, also one without volumes; "" if there is none. */
+    default String missingReplicas() {
+        return "";
+    }
+
     /** Explains why the control plane's answers may be out of date; "" if they are not. */
     default String trouble() {
         return "";

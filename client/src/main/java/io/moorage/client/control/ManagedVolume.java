@@ -108,15 +108,15 @@ public record ManagedVolume(
                             .orElse("its group has no leader: " + readyOfAll + "answer"),
                     statuses);
         }
-        Optional<String> dataProblem = cluster.problemOfData(volume);
-        boolean complete = ready == statuses.size() && dataProblem.isEmpty();
-        String problem = ready < statuses.size() ? readyOfAll + "are ready" : dataProblem.orElse("");
+        Optional<String> problem = ready < statuses.size()
+                ? Optional.of(readyOfAll + "are ready")
+                : cluster.missingMembers(groupId, replicas).or(() -> cluster.problemOfData(volume));
         return new ManagedVolume(
                 volume,
                 groupId,
                 replicas == 0 ? statuses.size() : replicas,
-                complete ? Phase.READY : Phase.DEGRADED,
-                problem,
+                problem.isEmpty() ? Phase.READY : Phase.DEGRADED,
+                problem.orElse(""),
                 statuses);
     }
 

@@ -2,6 +2,7 @@ package io.moorage.client.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.client.control.ManagedVolume;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.FollowerProgress;
 import io.moorage.protocol.v1.Member;
@@ -10,6 +11,7 @@ import io.moorage.protocol.v1.NodeState;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Role;
+import io.moorage.protocol.v1.Volume;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -46,6 +48,25 @@ class ClusterSnapshotTest {
         assertThat(group(leader(), replica().setMissingExtents(1).setReason("2 extents to fetch"))
                         .problem(2))
                 .contains("its replica on n1.x is not complete yet: 2 extents to fetch");
+    }
+
+    @Test
+    void groupOfHealthyMembersMayStillLackOne() {
+        ReplicaInfo.Builder joining = replica().clearMembers().setState(ReplicaState.REPLICA_STATE_JOINING);
+        ClusterSnapshot cluster = new ClusterSnapshot(nodes(leader(), replica(), joining));
+        assertThat(cluster.missingMembers(GROUP, 3)).contains("it has 2 of 3 replicas");
+        assertThat(cluster.missingMembers(GROUP, 1)).isEmpty();
+        assertThat(new ClusterSnapshot(nodes(leader(), replica())).missingMembers(GROUP, 3))
+                .as("no node could take the third replica")
+                .isEmpty();
+
+        Volume.Builder volume = Volume.newBuilder().addLenderGroups(GROUP.toBytes());
+        volume.getSpecBuilder().setReplicas(3);
+        assertThat(cluster.problemOfData(volume.build())).get().asString().endsWith("it has 2 of 3 replicas");
+
+        ManagedVolume managed = ManagedVolume.of(Volume.getDefaultInstance(), GROUP, 3, cluster);
+        assertThat(managed.phase()).isEqualTo(ManagedVolume.Phase.DEGRADED);
+        assertThat(managed.reason()).isEqualTo("it has 2 of 3 replicas");
     }
 
     @Test
