@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.LocalCluster;
+import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.ApiClient;
 import io.moorage.cli.rest.Endpoint;
@@ -32,6 +33,7 @@ public final class Session {
 
     private final Console console;
     private final Map<String, String> environment;
+    private SupervisorCheck supervisorCheck;
 
     @Option(
             names = "--api",
@@ -145,20 +147,29 @@ public final class Session {
                 // Another user of this machine may listen on its port, and would get the secret key.
                 throw Failure.of(
                         ExitCode.UNAVAILABLE,
-                        "the API server of the cluster in " + dataDirectory()
-                                + " is not running; `moorage up` starts it");
+                        "the API server of the cluster in " + dataDirectory() + " is not running; `" + moorage()
+                                + " up` starts it");
             }
             Endpoint api = cluster.get().api();
             Optional<Path> credentials = file(CREDENTIALS);
             return new ApiClient(
                     credentials.isPresent() ? withKey(api, credentials.get()) : api,
                     timeout,
-                    "see `moorage status`; `moorage up` starts what is not running");
+                    "see `moorage status`; `moorage up` starts what is not running",
+                    supervisorCheck(cluster.get()));
         }
         return new ApiClient(
                 remote(DEFAULT_API),
                 timeout,
                 "start a cluster with `moorage up`, or name one with --api or MOORAGE_API");
+    }
+
+    /** One for all clients of a command, so that it warns once. */
+    private synchronized SupervisorCheck supervisorCheck(LocalCluster cluster) {
+        if (supervisorCheck == null) {
+            supervisorCheck = new SupervisorCheck(cluster, moorage(), this::warn);
+        }
+        return supervisorCheck;
     }
 
     private Endpoint remote(String url) throws IOException {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code moorage recover} after two of three storage nodes lost their disks. */
+/** {@code moorage recover} after two of three storage nodes lost their disks, and before that {@code moorage up} after the supervisor died. */
 class RecoverCommandIT {
     private static final int FILES = 12;
     private static final int LARGE = 5 << 20;
@@ -32,6 +32,7 @@ class RecoverCommandIT {
             for (int i = 0; i < FILES; i++) {
                 assertThat(files.put("file-" + i, content(i))).isEqualTo(201);
             }
+            replaceKilledSupervisor();
             cluster.run("status", "--wait", "60s").succeeded();
             JsonNode before = members();
             assertThat(cluster.run("members", "kept", "remove", "node-2").err()).contains("pause it first");
@@ -62,16 +63,35 @@ class RecoverCommandIT {
             cluster.run("node", "start", "node-1").succeeded();
             cluster.run("node", "start", "node-2").succeeded();
             cluster.run("status", "--wait", "120s").succeeded();
+            JsonNode after = members();
+            assertThat(after.path("members")).hasSize(3);
             for (int i = 0; i < FILES; i++) {
                 assertThat(files.get("file-" + i)).as("file-%d", i).isEqualTo(content(i));
             }
             assertThat(files.put("new", content(1))).isEqualTo(201);
-            JsonNode after = members();
             assertThat(after.path("group").asText())
                     .isNotEqualTo(before.path("group").asText());
-            await().atMost(Duration.ofSeconds(60))
-                    .untilAsserted(() -> assertThat(members().path("members")).hasSize(3));
         }
+    }
+
+    private void replaceKilledSupervisor() throws Exception {
+        JsonNode before = cluster.run("status", "--json").succeeded().json();
+        ProcessHandle.of(before.at("/supervisor/pid").asLong()).orElseThrow().destroyForcibly();
+        String dead = "the supervisor is not running";
+        Result refused = cluster.run("volume", "create", "later");
+        assertThat(refused.exitCode()).isEqualTo(5);
+        assertThat(refused.err()).contains(dead, " up`");
+        Result listed = cluster.run("ls", "kept:").succeeded();
+        assertThat(listed.out()).contains("file-0");
+        assertThat(listed.err()).contains(dead);
+        assertThat(cluster.run("status").out()).contains("Degraded (" + dead);
+
+        cluster.run("up").succeeded();
+        cluster.run("volume", "create", "later").succeeded();
+        JsonNode after = cluster.run("status", "--json").succeeded().json();
+        assertThat(after.path("nodes").findValues("pid"))
+                .as("the new supervisor adopts the storage nodes")
+                .isEqualTo(before.path("nodes").findValues("pid"));
     }
 
     private void loseDisks(String... nodes) throws Exception {

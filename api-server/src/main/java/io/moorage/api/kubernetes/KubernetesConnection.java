@@ -19,6 +19,8 @@ public record KubernetesConnection(KubernetesClient client, String namespace, St
     private static final int REQUEST_TIMEOUT_MS = 3000;
     private static final int CONNECTION_TIMEOUT_MS = 2000;
     private static final int RETRIES = 1;
+    /** Back-off of watches: it doubles five times, so they resume at most 8 s after the Kubernetes API, instead of 32 s. */
+    private static final int WATCH_RECONNECT_MS = 250;
 
     /** A resource of the namespace, whether it exists or not. */
     <T extends HasMetadata> Resource<T> resource(Class<T> type, String name) {
@@ -33,6 +35,7 @@ public record KubernetesConnection(KubernetesClient client, String namespace, St
         settings.setRequestTimeout(REQUEST_TIMEOUT_MS);
         settings.setConnectionTimeout(CONNECTION_TIMEOUT_MS);
         settings.setRequestRetryBackoffLimit(RETRIES);
+        settings.setWatchReconnectInterval(WATCH_RECONNECT_MS);
         String namespace = config.namespace() == null ? settings.getNamespace() : config.namespace();
         if (namespace == null || namespace.isBlank()) {
             throw new ConfigException(List.of("kubernetes.namespace is missing, and neither a service account nor a"

@@ -88,7 +88,13 @@ public final class LocalClusterClient {
     }
 
     private JsonNode kubernetes(ApiRequest request) throws IOException {
-        return kubernetes.of(cluster.kubernetes()).send(request.maxSilence(KUBERNETES_TIMEOUT));
+        try {
+            return kubernetes.of(cluster.kubernetes()).send(request.maxSilence(KUBERNETES_TIMEOUT));
+        } catch (Failure e) {
+            boolean hasEnded = e.exitCode() == ExitCode.UNAVAILABLE
+                    && !cluster.supervisor().isRunning();
+            throw hasEnded ? e.withMessage(SupervisorCheck.describe("moorage --data " + cluster.directory())) : e;
+        }
     }
 
     private JsonNode get(String path) throws IOException {
@@ -297,11 +303,16 @@ public final class LocalClusterClient {
         await(timeout, this::problem);
     }
 
-    /** Waits until the API server reaches a leader and all storage nodes. */
+    /** Waits until the API server reaches a leader, all storage nodes and Kubernetes. */
     public void awaitApiServer(Duration timeout) throws IOException {
         await(timeout, () -> {
             probeAll();
-            return "";
+            // An API server that outlived its supervisor would not see changes until its watches have reconnected.
+            String reason = api.of(cluster.api())
+                    .send(ApiRequest.of("GET", "/storage/health").maxSilence(KUBERNETES_TIMEOUT))
+                    .path("reason")
+                    .asText();
+            return reason.contains("the Kubernetes API") ? reason : "";
         });
     }
 

@@ -12,13 +12,16 @@ import io.moorage.localkubernetes.LocalKubernetes;
 import io.moorage.operator.MoorageOperator;
 import io.moorage.operator.OperatorConfig;
 import io.moorage.protocol.BuildVersion;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +38,8 @@ public final class Supervisor implements AutoCloseable {
     private static final int EXIT_NO_CLUSTER = 64;
     private static final int EXIT_IN_USE = 69;
     private static final int EXIT_INTERNAL_ERROR = 70;
+    /** Longer than the operator waits for its reconcilers. */
+    private static final int STOP_TIMEOUT_SECONDS = 30;
     /** The operator's health and metrics are not served here. */
     private static final int UNUSED_PORT = 1;
 
@@ -122,11 +127,12 @@ public final class Supervisor implements AutoCloseable {
             System.err.println(e.getMessage());
             System.exit(EXIT_NO_CLUSTER);
         } catch (IOException e) {
-            System.err.println(e.getMessage());
+            System.err.println(Reasons.of(e));
             System.exit(EXIT_IN_USE);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
+            // Also errors: the threads that have started would keep half a supervisor running.
             LOG.error("Supervisor failed to start", e);
-            System.err.println("the supervisor failed to start: " + e.getMessage());
+            System.err.println("the supervisor failed to start: " + Reasons.of(e));
             System.exit(EXIT_INTERNAL_ERROR);
         }
     }
@@ -142,6 +148,9 @@ public final class Supervisor implements AutoCloseable {
     }
 
     private static void stop(Supervisor supervisor, CountDownLatch stopped) {
+        // A process that hangs here would count as running, and keep the next supervisor from starting.
+        CompletableFuture.delayedExecutor(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .execute(() -> Runtime.getRuntime().halt(EXIT_INTERNAL_ERROR));
         try {
             supervisor.close();
         } catch (IOException e) {

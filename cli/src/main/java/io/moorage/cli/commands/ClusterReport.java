@@ -8,12 +8,14 @@ import io.moorage.api.config.ApiConfig;
 import io.moorage.cli.Failure;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
+import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.rest.ApiClient;
 import io.moorage.cli.rest.ApiRequest;
 import io.moorage.cli.rest.Endpoint;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.client.control.ControlPlane.ManagedNode;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -124,8 +126,8 @@ record ClusterReport(
         }
     }
 
-    /** Reports on the local cluster. */
-    static ClusterReport of(LocalCluster cluster) throws IOException {
+    /** Reports on the local cluster. @param moorage the command with the options that select it */
+    static ClusterReport of(LocalCluster cluster, String moorage) throws IOException {
         JsonNode health = MissingNode.getInstance();
         String reason = "";
         boolean anyRuns = cluster.isAnythingRunning();
@@ -137,10 +139,14 @@ record ClusterReport(
                 reason = e.getMessage();
             }
         } else if (anyRuns) {
-            reason = "the API server is not running; start it with `moorage up`";
+            reason = "the API server is not running; start it with `" + moorage + " up`";
         }
-        if (anyRuns && reason.isEmpty() && !cluster.supervisor().isRunning()) {
-            reason = "the supervisor is not running, so that processes are not restarted; start it with `moorage up`";
+        String status = anyRuns ? health.path("status").asText("Unavailable") : "Stopped";
+        if (anyRuns && !cluster.supervisor().isRunning()) {
+            // What the API server says about Kubernetes only follows from this.
+            reason = SupervisorCheck.describe(moorage)
+                    + (status.equals("Unavailable") && !reason.isEmpty() ? "; " + reason : "");
+            status = status.equals("Ready") ? "Degraded" : status;
         }
         Map<String, JsonNode> byName = new LinkedHashMap<>();
         if (!health.isMissingNode()) {
@@ -155,7 +161,7 @@ record ClusterReport(
         return new ClusterReport(
                 cluster.directory().toString(),
                 cluster.apiUrl(),
-                anyRuns ? health.path("status").asText("Unavailable") : "Stopped",
+                status,
                 reason,
                 health.path("rebalancing").asText(),
                 health.path("spaceWarning").asText(),
@@ -270,7 +276,10 @@ record ClusterReport(
     boolean isComplete() {
         return status.equals("Ready")
                 && otherProcesses().stream().allMatch(process -> process.state().equals("running"))
-                && nodes.stream().allMatch(node -> node.state().equals("Ready") && node.missingExtents() == 0)
+                && nodes.stream()
+                        .allMatch(node -> node.state().equals("Ready")
+                                && node.missingExtents() == 0
+                                && node.lag() <= ReplicaHealth.UP_TO_DATE.maxLag())
                 && volumes.stream()
                         .allMatch(volume ->
                                 volume.path("status").path("phase").asText().equals("Ready"));

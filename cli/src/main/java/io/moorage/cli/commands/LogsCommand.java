@@ -4,6 +4,7 @@ import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.TerminalText;
+import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.process.ProcessFiles;
 import java.io.ByteArrayOutputStream;
@@ -39,6 +40,7 @@ public final class LogsCommand extends CliCommand {
     @Override
     protected ExitCode run() throws IOException, InterruptedException {
         ManagedProcess process = session.cluster().process(name);
+        new SupervisorCheck(session.cluster(), session.moorage(), session::warn).warnIfEnded();
         Path log = process.logFile();
         List<String> output = ProcessFiles.lastLines(process.outputFile(), lines);
         if (!Files.exists(log) && output.isEmpty()) {

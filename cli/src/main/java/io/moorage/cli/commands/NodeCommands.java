@@ -7,6 +7,7 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
+import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.PercentCoding;
@@ -83,6 +84,7 @@ public final class NodeCommands extends CliCommand.Group {
                                     + " s; try --signal KILL");
                 }
             }
+            new SupervisorCheck(cluster, session.moorage(), session::warn).warnIfEnded();
             session.printAnswer(
                     new Result(process.name(), wasRunning),
                     process.name() + (wasRunning ? " is stopped" : " was not running"));

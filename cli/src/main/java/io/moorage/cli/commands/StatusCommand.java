@@ -6,6 +6,7 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Table;
 import io.moorage.cli.Units;
+import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.protocol.ByteSize;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,6 +37,9 @@ public final class StatusCommand extends CliCommand {
     @Override
     protected ExitCode run() throws IOException, InterruptedException {
         long deadline = System.nanoTime() + wait.toNanos();
+        if (!wait.isZero() && session.remoteApi().isEmpty()) {
+            new SupervisorCheck(session.cluster(), session.moorage(), session::warn).warnIfEnded();
+        }
         ClusterReport report = report();
         while (!report.isComplete() && System.nanoTime() < deadline) {
             Thread.sleep(POLL_INTERVAL_MS);
@@ -49,7 +53,8 @@ public final class StatusCommand extends CliCommand {
         if (!wait.isZero() && !report.isComplete()) {
             throw Failure.of(
                     ExitCode.UNAVAILABLE,
-                    "after " + Units.duration(wait) + " a process is not running, or a replica is not complete");
+                    "after " + Units.duration(wait) + " a process is not running, or a replica is not complete"
+                            + (report.reason().isEmpty() ? "" : ": " + report.reason()));
         }
         return report.isAvailable() ? ExitCode.DONE : ExitCode.UNAVAILABLE;
     }
@@ -57,7 +62,7 @@ public final class StatusCommand extends CliCommand {
     private ClusterReport report() throws IOException {
         return session.remoteApi().isPresent()
                 ? ClusterReport.of(session.client())
-                : ClusterReport.of(session.cluster());
+                : ClusterReport.of(session.cluster(), session.moorage());
     }
 
     private void print(ClusterReport report) {

@@ -49,6 +49,14 @@ public final class ApiClient {
         BodySubscriber<T> read(ResponseInfo response, TransferActivity activity);
     }
 
+    /** Knows of reasons why a request cannot succeed that the server does not know. */
+    @FunctionalInterface
+    public interface Guard {
+        /** Called before each attempt, and twice a second while one waits. @throws Failure to end the call */
+        void check(ApiRequest request, boolean mayHaveTakenEffect);
+    }
+
+    private final Guard guard;
     private final Endpoint server;
     private final Duration retryTime;
     private final String remedy;
@@ -60,6 +68,11 @@ public final class ApiClient {
      * @param remedy what the user can do if no server answers, for the error message
      */
     public ApiClient(Endpoint server, Duration retryTime, String remedy) {
+        this(server, retryTime, remedy, (request, mayHaveTakenEffect) -> {});
+    }
+
+    public ApiClient(Endpoint server, Duration retryTime, String remedy, Guard guard) {
+        this.guard = guard;
         this.server = server;
         this.retryTime = retryTime;
         this.remedy = remedy;
@@ -113,6 +126,7 @@ public final class ApiClient {
         RetryBudget budget = new RetryBudget(retryTime);
         while (true) {
             ApiRequest attempt = request.get();
+            guard.check(attempt, mayBeDone[0]);
             TransferActivity activity = new TransferActivity();
             long started = System.nanoTime();
             Failure failure;
@@ -194,13 +208,13 @@ public final class ApiClient {
                                 ? reader.read(info, activity)
                                 : ProblemResponse.subscriber(info)),
                 activity,
-                request.maxSilence());
+                request);
         return new Answer<>(response.statusCode(), response.body());
     }
 
     /** Waits for a response as long as bytes move: a timeout for the whole exchange would break large transfers. */
-    private static <T> T await(CompletableFuture<T> future, TransferActivity activity, Duration maxSilence)
-            throws IOException {
+    private <T> T await(CompletableFuture<T> future, TransferActivity activity, ApiRequest request) throws IOException {
+        Duration maxSilence = request.maxSilence();
         try {
             while (true) {
                 try {
@@ -210,8 +224,12 @@ public final class ApiClient {
                         future.cancel(true);
                         throw new HttpTimeoutException("no data for " + maxSilence.toSeconds() + " s");
                     }
+                    guard.check(request, true);
                 }
             }
+        } catch (Failure e) {
+            future.cancel(true);
+            throw e;
         } catch (InterruptedException e) {
             future.cancel(true);
             Thread.currentThread().interrupt();

@@ -95,7 +95,8 @@ public final class ControlLoop implements AutoCloseable {
     private static void run(Controller controller) {
         try {
             controller.reconcile();
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
+            // Also errors, such as a stack overflow: without this thread, no pod would be started again.
             LOG.error("A controller of the local Kubernetes failed; it runs again in the next round", e);
         }
     }
