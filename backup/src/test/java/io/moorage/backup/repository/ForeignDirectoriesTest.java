@@ -47,6 +47,15 @@ class ForeignDirectoriesTest {
         assertThatThrownBy(() -> Repository.open(target, "key", Access.INSPECT)).hasMessageContaining("has version 3");
     }
 
+    @Test
+    void filesInSnapshotsOfTheFileServerAreNotListed() throws IOException {
+        Target target = new DirectoryTarget(directory);
+        target.write("data/ab/present", new byte[1]);
+        target.write("data/.snapshot/hourly.0/ab/deleted", new byte[1]);
+        target.write("data/ab/._present", new byte[1]);
+        assertThat(target.listPaths("data")).containsExactly("data/ab/present");
+    }
+
     private Target syncing(String error, boolean syncsFiles) {
         return new DirectoryTarget(directory, new FileSync((channel, path) -> {
             if (!syncsFiles || Files.isDirectory(path)) {
