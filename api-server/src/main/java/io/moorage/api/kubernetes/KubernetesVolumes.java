@@ -95,6 +95,7 @@ final class KubernetesVolumes implements VolumeSettings {
                 ? watch.volume(name)
                         .or(() -> watch.query(name))
                         .filter(volume -> !VolumeResources.isBeingDeleted(volume))
+                        .map(UnreadableResources::requireReadable)
                         .map(VolumeResources::describe)
                 : Optional.empty();
     }
@@ -122,7 +123,10 @@ final class KubernetesVolumes implements VolumeSettings {
     @Override
     public boolean mayBeEncrypted(String name) {
         return !watch.volumesKnown()
-                || watch.volume(name).flatMap(VolumeResources::encryption).isPresent();
+                || watch.volume(name)
+                        .filter(volume -> volume.unreadable().isPresent()
+                                || VolumeResources.encryption(volume).isPresent())
+                        .isPresent();
     }
 
     private void requireKnownVolumes() {
@@ -263,6 +267,7 @@ final class KubernetesVolumes implements VolumeSettings {
             throw VolumeResources.conflict(
                     request.name(), "exists already, in another StorageCluster of the namespace; choose another name");
         }
+        UnreadableResources.requireReadable(volume);
         if (request.cloneFrom()
                 .filter(origin -> !VolumeResources.isCloneOf(volume, origin))
                 .isPresent()) {

@@ -32,6 +32,15 @@ final class ManagedVolumes {
                     reason(resource, "it is being deleted"),
                     List.of());
         }
+        if (resource.unreadable().isPresent()) {
+            return new ManagedVolume(
+                    merged(resource, home, live),
+                    home.map(VolumeRef::group).orElse(null),
+                    replicas,
+                    ManagedVolume.Phase.UNAVAILABLE,
+                    resource.unreadable().get().message(),
+                    List.of());
+        }
         if (home.isEmpty()) {
             return new ManagedVolume(
                     merged(resource, home, live),

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
@@ -20,6 +22,7 @@ import io.moorage.client.kv.Kv;
 import io.moorage.client.placement.FormRewrite;
 import io.moorage.crds.CommonTypes.DeletionPolicy;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.Encryption;
@@ -131,6 +134,7 @@ class KeyTasksTest {
         setSecret("a", DataKey.random().secret());
         declare("first", "a", 1);
         runUntil(() -> hasOnlyGeneration(1));
+        anUnreadableVolumeIsNotDecrypted();
         declare("first", null, 0);
         runUntil(() -> hasOnlyGeneration(0));
         assertThat(secretsOnDisk()).isEqualTo(SECRETS);
@@ -245,6 +249,20 @@ class KeyTasksTest {
         now = now.plus(Duration.ofDays(2));
         runUntil(() -> !Files.exists(nodes.directory(0, group)));
         assertThat(cold.listPaths("")).isEmpty();
+    }
+
+    private void anUnreadableVolumeIsNotDecrypted() {
+        long revision = group().keys().ring().getRevision();
+        try (KubernetesClient client = Moorage.clientBuilder()
+                .withConfig(kubernetes.client().getConfiguration())
+                .build()) {
+            ObjectNode volume = client.getKubernetesSerialization().convertValue(volumes.get(0), ObjectNode.class);
+            volume.withObject("/spec/clusterRef").put("name", "c");
+            volume.withObject("/spec/encryption").put("keyGeneration", "next");
+            volumes.set(0, client.getKubernetesSerialization().convertValue(volume, Volume.class));
+        }
+        round();
+        assertThat(group().keys().ring().getRevision()).isEqualTo(revision);
     }
 
     private void start(int count) throws Exception {
