@@ -98,9 +98,12 @@ record VolumeAssessment(
                 + (volume.hasCopying() ? ", while the records of its source are copied" : "");
     }
 
-    /** Adds a difference from the spec, unless there is a problem with the replicas, which matters more. */
+    /** Adds a setting that is not applied. Its reason comes first, because API servers tell by it whether a change is done. */
     VolumeAssessment orDegradedBy(Optional<Explanation> why) {
-        return new VolumeAssessment(group, volume, ready, readiness, progressing, degraded.or(() -> why), next);
+        Optional<Explanation> both = why.map(first -> new Explanation(
+                first.reason(),
+                first.message() + degraded.map(other -> "; " + other.message()).orElse("")));
+        return new VolumeAssessment(group, volume, ready, readiness, progressing, both.or(() -> degraded), next);
     }
 
     private static Optional<Explanation> notReady(GroupVolumes group, io.moorage.protocol.v1.Volume volume) {

@@ -1,12 +1,15 @@
 package io.moorage.operator.volume;
 
 import com.google.protobuf.ByteString;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeMarks;
 import io.moorage.crds.VolumeSpec.ChangeFeed;
 import io.moorage.crds.VolumeSpec.CompressionOptions;
 import io.moorage.crds.VolumeSpec.Isolation;
@@ -25,7 +28,9 @@ import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.operator.volume.VolumeLocator.VolumeLocation;
 import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.DurationText;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Codec;
@@ -34,10 +39,12 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.MoveTree;
 import io.moorage.protocol.v1.VersioningState;
+import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,6 +61,10 @@ final class VolumeLifecycle {
     /** Longest time that one round moves a bucket, in portions of 1000 entries. */
     private static final long CARRY_OVER_NANOS = Duration.ofSeconds(2).toNanos();
 
+    /** Repeating the same update does not help after these. */
+    private static final Set<ErrorCode> PERMANENT_REFUSALS =
+            Set.of(ErrorCode.ERROR_CODE_INVALID_ARGUMENT, ErrorCode.ERROR_CODE_TOO_LARGE);
+
     private static final Logger LOG = LoggerFactory.getLogger(VolumeLifecycle.class);
 
     private final VolumeCatalogs catalogs;
@@ -69,7 +80,7 @@ final class VolumeLifecycle {
     }
 
     /** @return empty if there is no catalog that is new enough: try again soon */
-    Optional<VolumeAssessment> step(Volume volume, StorageCluster cluster) {
+    Optional<VolumeAssessment> step(Volume volume, StorageCluster cluster, KubernetesClient kubernetes) {
         VolumeStatus status = volume.getStatus();
         boolean created = status != null && status.volumeId() != null;
         if (!created && cluster.getStatus() == null) {
@@ -89,6 +100,19 @@ final class VolumeLifecycle {
 
         boolean paused = CustomResources.isPaused(cluster);
         VolumeLocation location = locate(volume, cluster, catalog.get());
+        try {
+            if (!created && inheritSettings(volume, location, kubernetes)) {
+                return Optional.empty();
+            }
+        } catch (KubernetesClientException e) {
+            return e.getCode() == HttpURLConnection.HTTP_CONFLICT
+                    ? Optional.empty()
+                    : Optional.of(VolumeAssessment.unavailable(new Explanation(
+                            "CannotInheritSettings",
+                            "cannot give it the settings of the deleted Volume whose data it adopts: " + Reasons.of(e)
+                                    + "; to do without them, annotate it with " + VolumeMarks.INHERIT_SETTINGS
+                                    + "=false")));
+        }
         Optional<VolumeAssessment> waiting =
                 created ? Optional.empty() : VolumeEncryption.awaitGroup(volume, cluster, location);
         if (waiting.isPresent()) {
@@ -119,6 +143,21 @@ final class VolumeLifecycle {
         } else {
             return Optional.of(create(volume, cluster, ((VolumeLocation.Assigned) location).group()));
         }
+    }
+
+    /** Returns whether the Volume has just received settings of a deleted one. */
+    private boolean inheritSettings(Volume volume, VolumeLocation location, KubernetesClient kubernetes) {
+        Optional<SettingsInheritance> inheritance = Optional.empty();
+        if (location instanceof VolumeLocation.Existing existing) {
+            inheritance = SettingsInheritance.of(
+                    volume, existing.volume(), existing.group().group().keys().ring());
+        } else if (location instanceof VolumeLocation.Assigned assigned) {
+            inheritance = assigned.group()
+                    .volume(volume.getMetadata().getName())
+                    .flatMap(stored -> SettingsInheritance.of(
+                            volume, stored, assigned.group().group().keys().ring()));
+        }
+        return inheritance.isPresent() && inheritance.get().apply(kubernetes, volume, events);
     }
 
     /** Data that is found here is not deleted any more: {@link DeletedVolumes} sees that it has a Volume. */
@@ -216,8 +255,21 @@ final class VolumeLifecycle {
         if (refusal.isPresent()) {
             desired = desired.toBuilder().setQuotaBytes(quotaBytes).build();
         }
+        Optional<Explanation> versionsKept = versionsKept(volume, desired);
+        if (versionsKept.isPresent()) {
+            desired = desired.toBuilder()
+                    .setVersioning(volume.getSpec().getVersioning())
+                    .build();
+        }
+        refusal = refusal.or(() -> versionsKept);
+        boolean changesBehavior = SavedSettings.differBesidesLabel(desired, volume.getSpec());
         if (desired.equals(volume.getSpec()) || paused) {
-            return VolumeAssessment.existing(resource, cluster, group, volume, Optional.empty())
+            Explanation waiting = new Explanation(
+                    "ClusterPaused",
+                    "StorageCluster " + cluster.getMetadata().getName()
+                            + " is paused; the settings will change when it is resumed");
+            return VolumeAssessment.existing(
+                            resource, cluster, group, volume, changesBehavior ? Optional.of(waiting) : Optional.empty())
                     .orDegradedBy(refusal);
         }
         try {
@@ -231,6 +283,15 @@ final class VolumeLifecycle {
                     .orDegradedBy(refusal);
         } catch (MoorageException e) {
             catalogs.invalidate(cluster);
+            if (!changesBehavior || PERMANENT_REFUSALS.contains(e.code())) {
+                LOG.debug("Volume {}: cannot change its settings", volume.getSpec().getName(), e);
+                Explanation refused = new Explanation(
+                        VolumeMarks.SETTINGS_REFUSED,
+                        "the storage nodes refuse its settings, and keep the former ones: " + e.getMessage()
+                                + "; undo the last change of the spec");
+                return VolumeAssessment.existing(resource, cluster, group, volume, Optional.empty())
+                        .orDegradedBy(changesBehavior ? Optional.of(refused) : refusal);
+            }
             String cause = e.code() == ErrorCode.ERROR_CODE_PRECONDITION_FAILED
                     ? "another client changed them at the same time"
                     : e.getMessage();
@@ -241,6 +302,22 @@ final class VolumeLifecycle {
                     volume,
                     Optional.of(new Explanation("Updating", "cannot change its settings yet: " + cause)));
         }
+    }
+
+    /** The storage nodes would refuse the whole spec, so this one field stays as it is. */
+    private static Optional<Explanation> versionsKept(
+            io.moorage.protocol.v1.Volume volume, io.moorage.protocol.v1.VolumeSpec desired) {
+        long kept = volume.getUsage().getKeptVersions();
+        if (kept == 0
+                || desired.getVersioning() != VersioningState.VERSIONING_STATE_UNVERSIONED
+                || desired.getVersioning() == volume.getSpec().getVersioning()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Explanation(
+                VolumeMarks.VERSIONS_KEPT,
+                "spec.versioning is Disabled, but versioning stays on, because the volume keeps " + kept
+                        + " versions that were replaced or deleted; set it to Enabled or Suspended. To disable it later,"
+                        + " first delete these versions, for example by a rule in spec.lifecycle with noncurrentDays"));
     }
 
     /**
@@ -298,25 +375,28 @@ final class VolumeLifecycle {
     }
 
     /**
-     * Tells the storage nodes the last deletionPolicy of a deleted Volume, if it was changed just before. {@link DeletedVolumes}
-     * applies it.
+     * Tells the storage nodes the last deletionPolicy and settings of a deleted Volume, if they were changed just before. {@link
+     * DeletedVolumes} applies the policy.
      */
     void recordLastPolicy(Volume volume, StorageCluster cluster) {
         VolumeStatus status = volume.getStatus();
-        if (status == null
-                || status.volumeId() == null
-                || Objects.equals(
-                                status.observedGeneration(),
-                                volume.getMetadata().getGeneration())
-                        && !StatusConditions.isTrue(status.conditions(), Moorage.PROGRESSING)) {
+        if (status == null || status.volumeId() == null) {
             return;
         }
         GroupId group = GroupIds.recovered(cluster).current(GroupId.parse(status.group()));
+        // The generation does not tell: labels change without it.
+        boolean isRecorded = catalogs.latest(cluster)
+                .flatMap(catalog -> catalog.group(group))
+                .flatMap(volumes -> volumes.volume(status.volumeId()))
+                .filter(stored -> lastSettings(stored.getSpec(), volume).equals(stored.getSpec()))
+                .isPresent();
+        if (isRecorded) {
+            return;
+        }
         VolumeOperations operations = catalogs.operations(cluster);
         try {
             for (io.moorage.protocol.v1.Volume stored : operations.volumes(group, Consistency.CONSISTENCY_STRONG)) {
-                io.moorage.protocol.v1.VolumeSpec desired = StoredLabels.setPolicy(
-                        stored.getSpec(), volume.getSpec().deletionPolicy());
+                io.moorage.protocol.v1.VolumeSpec desired = lastSettings(stored.getSpec(), volume);
                 if (stored.getId() == status.volumeId() && !desired.equals(stored.getSpec())) {
                     operations.update(group, stored.getId(), desired, stored.getVersion());
                 }
@@ -328,6 +408,17 @@ final class VolumeLifecycle {
                     group,
                     e.getMessage());
         }
+    }
+
+    /** Leaves a volume alone that another Volume has adopted since. */
+    private static io.moorage.protocol.v1.VolumeSpec lastSettings(
+            io.moorage.protocol.v1.VolumeSpec stored, Volume deleted) {
+        boolean isAdopted = SavedSettings.read(stored)
+                .filter(saved -> !saved.uid().equals(deleted.getMetadata().getUid()))
+                .isPresent();
+        return isAdopted
+                ? stored
+                : SavedSettings.save(StoredLabels.setPolicy(stored, deleted.getSpec().deletionPolicy()), deleted);
     }
 
     /** Fills a new volume from a backup. The status names no volume until everything is there, so that API servers do not use it before. */
@@ -405,7 +496,7 @@ final class VolumeLifecycle {
                         .toLowerCase(Locale.ROOT)
                 + (spec.getHistoryWindowMs() == 0
                         ? ""
-                        : ", history window of " + spec.getHistoryWindowMs() / 1000 + " s");
+                        : ", history window of " + DurationText.format(Duration.ofMillis(spec.getHistoryWindowMs())));
     }
 
     private static io.moorage.protocol.v1.VolumeSpec desiredSpec(Volume volume, StorageCluster cluster) {
@@ -447,9 +538,11 @@ final class VolumeLifecycle {
         }
         setForm(spec, volume);
         ChangeFeed changes = volume.getSpec().changes();
-        return StoredLabels.setPolicy(
-                (changes == null ? spec.clearChanges() : spec.setChanges(retention(changes))).build(),
-                volume.getSpec().deletionPolicy());
+        return SavedSettings.save(
+                StoredLabels.setPolicy(
+                        (changes == null ? spec.clearChanges() : spec.setChanges(retention(changes))).build(),
+                        volume.getSpec().deletionPolicy()),
+                volume);
     }
 
     /** Sets compression and deduplication. Draws the key for chunks once. */

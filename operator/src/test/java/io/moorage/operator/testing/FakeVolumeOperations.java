@@ -124,6 +124,13 @@ public final class FakeVolumeOperations implements VolumeOperations {
         return new TreeSet<>(groups.get(group).pins.keySet());
     }
 
+    /** Makes a volume keep noncurrent versions. */
+    public synchronized void keepVersions(GroupId id, String name, long versions) {
+        Volume.Builder volume = named(id, name).orElseThrow().toBuilder();
+        volume.getUsageBuilder().setKeptVersions(versions);
+        groups.get(id).volumes.put(volume.getId(), volume.build());
+    }
+
     public synchronized int described() {
         return described;
     }

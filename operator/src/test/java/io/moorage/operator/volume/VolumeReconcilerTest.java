@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Quantity;
+import io.moorage.crds.BucketTypes.DefaultRetention;
+import io.moorage.crds.BucketTypes.LockMode;
+import io.moorage.crds.BucketTypes.ObjectLocking;
 import io.moorage.crds.BucketTypes.Versioning;
 import io.moorage.crds.CommonTypes.DeletionPolicy;
 import io.moorage.crds.CommonTypes.Reference;
@@ -355,6 +358,43 @@ class VolumeReconcilerTest {
         assertThat(get("v").getStatus().volumeId()).isEqualTo(id);
         assertThat(get("v").getStatus().entries()).isEqualTo(3);
         assertThat(kubernetes.events("v")).contains("TakenUp");
+    }
+
+    @Test
+    void volumeComesBackWithItsSettings() {
+        ready(
+                "v",
+                spec -> spec.versioning(Versioning.ENABLED)
+                        .objectLock(new ObjectLocking(true, new DefaultRetention(LockMode.COMPLIANCE, 3, null)))
+                        .size(new Quantity("1Gi"))
+                        .historyWindow("1h")
+                        .consistency(Consistency.STRONG)
+                        .policy("{}"));
+        var settings = get("v").getSpec();
+        nodes.fill(group, "v", 3, 300);
+        nodes.keepVersions(group, "v", 2);
+        delete("v");
+        create("v", spec -> {});
+        awaitCondition("v", Moorage.READY, "True Available");
+        assertThat(get("v").getSpec()).isEqualTo(settings);
+        assertThat(TestKubernetes.show(get("v").getStatus().conditions(), Moorage.PROGRESSING))
+                .startsWith("False");
+        assertThat(kubernetes.events("v")).contains("SettingsInherited");
+    }
+
+    @Test
+    void keptVersionsBlockNoOtherSetting() {
+        ready("v", spec -> spec.versioning(Versioning.ENABLED));
+        nodes.keepVersions(group, "v", 2);
+        catalogs.invalidate(kubernetes.get(StorageCluster.class, "c"));
+        edit("v", spec -> spec.versioning(Versioning.DISABLED).historyWindow("1h"));
+        awaitCondition("v", Moorage.DEGRADED, "True VersionsKept");
+        assertThat(message("v", Moorage.DEGRADED)).contains("keeps 2 versions", "Suspended");
+        assertThat(nodes.named(group, "v").orElseThrow().getSpec())
+                .returns(3_600_000L, VolumeSpec::getHistoryWindowMs)
+                .returns(VersioningState.VERSIONING_STATE_ENABLED, VolumeSpec::getVersioning);
+        edit("v", spec -> spec.versioning(Versioning.SUSPENDED));
+        awaitCondition("v", Moorage.DEGRADED, "False AsAsked");
     }
 
     @Test

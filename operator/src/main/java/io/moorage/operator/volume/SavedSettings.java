@@ -1,0 +1,190 @@
+package io.moorage.operator.volume;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.moorage.crds.Volume;
+import io.moorage.operator.common.CustomResources;
+import io.moorage.operator.common.StoredLabels;
+import io.moorage.protocol.v1.VersioningState;
+import io.moorage.protocol.v1.VolumeSpec;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The settings of a Volume as a label of its volume on the storage nodes, where they outlive the resource. {@link SettingsInheritance}
+ * gives them to the Volume that adopts the data.
+ *
+ * <p>The label is a JSON object with the components of this record. A long one is deflated and encoded in Base64. If it still exceeds
+ * the room that the storage nodes have for labels, the largest fields are left out and named in {@code omitted}.
+ *
+ * @param uid of the Volume that had these settings; "" if they were derived from the volume
+ * @param spec fields of the Volume's spec
+ * @param labels of the Volume, without those of tools
+ */
+@NullMarked
+record SavedSettings(String uid, ObjectNode spec, Map<String, String> labels, List<String> omitted) {
+    static final ObjectMapper JSON = new ObjectMapper();
+
+    private static final Logger LOG = LoggerFactory.getLogger(SavedSettings.class);
+    private static final String LABEL = "moorage.io/settings";
+
+    /** All labels of a volume together may have 8 KiB. */
+    private static final int MAX_BYTES = 6 * 1024;
+
+    private static final int MAX_PLAIN_BYTES = 1024;
+    private static final int MAX_INFLATED_BYTES = 4 << 20;
+
+    /** These say where the data is or came from, or work only once. */
+    private static final List<String> NOT_SETTINGS = List.of("clusterRef", "cloneFrom", "restoreFrom", "promotion");
+
+    /** Returns the stored spec with the present settings of its Volume in the label. */
+    static VolumeSpec save(VolumeSpec stored, Volume resource) {
+        ObjectNode spec = JSON.valueToTree(resource.getSpec());
+        spec.remove(NOT_SETTINGS);
+        ObjectNode document = JSON.createObjectNode();
+        document.put("uid", resource.getMetadata().getUid()).set("spec", spec);
+        userLabels(resource).forEach((name, value) -> document.withObjectProperty("labels").put(name, value));
+        String text = encode(document);
+        while (text.length() > MAX_BYTES) {
+            Map.Entry<String, JsonNode> largest = spec.properties().stream()
+                    .max(Comparator.comparingInt(field -> field.getValue().toString().length()))
+                    .orElseThrow();
+            if (document.path("labels").toString().length() > largest.getValue().toString().length()) {
+                document.remove("labels");
+                document.withArrayProperty("omitted").add("metadata.labels");
+            } else {
+                document.withArrayProperty("omitted").add("spec." + largest.getKey());
+                spec.remove(largest.getKey());
+            }
+            text = encode(document);
+        }
+        return StoredLabels.set(stored, LABEL, Optional.of(text));
+    }
+
+    /** Labels with a prefix, such as example.org/name, belong to tools by Kubernetes' convention. */
+    static Map<String, String> userLabels(Volume resource) {
+        Map<String, String> labels = new TreeMap<>(CustomResources.labels(resource));
+        labels.keySet().removeIf(name -> name.contains("/"));
+        return labels;
+    }
+
+    /** Whether two stored specs differ in more than this label. */
+    static boolean differBesidesLabel(VolumeSpec one, VolumeSpec other) {
+        return !StoredLabels.set(one, LABEL, Optional.empty()).equals(StoredLabels.set(other, LABEL, Optional.empty()));
+    }
+
+    /** Reads the label; empty if there is none or it is unreadable. */
+    static Optional<SavedSettings> read(VolumeSpec stored) {
+        return StoredLabels.get(stored, LABEL).flatMap(text -> {
+            try {
+                JsonNode document = decode(text);
+                Map<String, String> labels = new TreeMap<>();
+                document.path("labels")
+                        .properties()
+                        .forEach(label -> labels.put(label.getKey(), label.getValue().asText()));
+                return Optional.of(new SavedSettings(
+                        document.path("uid").asText(),
+                        document.withObjectProperty("spec"),
+                        labels,
+                        document.path("omitted").valueStream().map(JsonNode::asText).toList()));
+            } catch (IOException | IllegalArgumentException | UnsupportedOperationException e) {
+                LOG.warn("volume {}: cannot read its label {}", stored.getName(), LABEL, e);
+                return Optional.empty();
+            }
+        });
+    }
+
+    /** Returns what the storage nodes know about a volume without the label, which earlier releases did not write. */
+    static SavedSettings derive(io.moorage.protocol.v1.Volume volume) {
+        VolumeSpec stored = volume.getSpec();
+        ObjectNode spec = JSON.createObjectNode();
+        if (stored.getQuotaBytes() > 0) {
+            spec.put("size", Long.toString(stored.getQuotaBytes()));
+        }
+        if (stored.getQuotaEntries() > 0) {
+            spec.put("maxEntries", stored.getQuotaEntries());
+        }
+        if (stored.getReplicas() > 0) {
+            spec.put("replicas", stored.getReplicas());
+        }
+        spec.put(
+                "consistency",
+                switch (stored.getConsistency()) {
+                    case CONSISTENCY_STRONG -> "Strong";
+                    case CONSISTENCY_EVENTUAL -> "Eventual";
+                    default -> "Quorum";
+                });
+        if (stored.getVersioning() == VersioningState.VERSIONING_STATE_SUSPENDED) {
+            spec.put("versioning", "Suspended");
+        } else if (stored.getVersioning() == VersioningState.VERSIONING_STATE_ENABLED) {
+            spec.put("versioning", "Enabled");
+        }
+        if (volume.getLegalHolds() > 0 || volume.getComplianceUntilMs() > 0) {
+            spec.putObject("objectLock").put("enabled", true);
+        }
+        if (stored.hasForm()) {
+            spec.put("deduplication", stored.getForm().getDeduplicate())
+                    .put(
+                            "compression",
+                            switch (stored.getForm().getCodec()) {
+                                case CODEC_LZ4 -> "Lz4";
+                                case CODEC_ZSTD -> "Zstd";
+                                default -> "None";
+                            });
+        }
+        if (stored.getChanges().getOff() || stored.getChanges().getMaxCount() > 0) {
+            spec.withObjectProperty("changes").put("maxCount", stored.getChanges().getMaxCount());
+        }
+        if (stored.getChanges().getMaxValueBytes() > 0) {
+            spec.withObjectProperty("changes")
+                    .put("maxValueSize", Long.toString(stored.getChanges().getMaxValueBytes()));
+        }
+        if (StoredLabels.hasDeletePolicy(stored)) {
+            spec.put("deletionPolicy", "Delete");
+        }
+        return new SavedSettings("", spec, Map.of(), List.of());
+    }
+
+    private static String encode(JsonNode document) {
+        String text = document.toString();
+        byte[] plain = text.getBytes(UTF_8);
+        if (plain.length <= MAX_PLAIN_BYTES) {
+            return text;
+        }
+        ByteArrayOutputStream deflated = new ByteArrayOutputStream();
+        try (OutputStream out = new DeflaterOutputStream(deflated)) {
+            out.write(plain);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return Base64.getEncoder().encodeToString(deflated.toByteArray());
+    }
+
+    private static JsonNode decode(String text) throws IOException {
+        if (text.startsWith("{")) {
+            return JSON.readTree(text);
+        }
+        try (InputStream in =
+                new InflaterInputStream(new ByteArrayInputStream(Base64.getDecoder().decode(text)))) {
+            return JSON.readTree(in.readNBytes(MAX_INFLATED_BYTES));
+        }
+    }
+}

@@ -1,0 +1,189 @@
+package io.moorage.operator.volume;
+
+import static io.moorage.operator.volume.SavedSettings.JSON;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.ManagedFieldsEntry;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeMarks;
+import io.moorage.crds.VolumeSpecBuilder;
+import io.moorage.operator.common.CustomResources;
+import io.moorage.operator.common.EventRecorder;
+import io.moorage.protocol.v1.KeyRing;
+import io.moorage.protocol.v1.VolumeUsage;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Gives a new Volume that adopts data the {@link SavedSettings} of the deleted one, by patching its spec. That happens before the status
+ * names the volume, so no client sees the data without its policy or its locks.
+ *
+ * <p>A field that the new Volume sets wins, except that Object Lock cannot be turned off. Kubernetes fills in defaults, so a field at
+ * its default counts as set only if the API server's annotation or the records of {@code kubectl apply} name it. The patch is
+ * idempotent: a Volume that has received it inherits nothing more.
+ *
+ * @param spec fields to add to the spec
+ * @param labels to add to the Volume
+ * @param lost names of settings that cannot be inherited
+ */
+@NullMarked
+record SettingsInheritance(ObjectNode spec, Map<String, String> labels, List<String> lost) {
+    private static final String LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
+    private static final JsonNode DEFAULTS =
+            JSON.valueToTree(VolumeSpecBuilder.builder().build());
+
+    /** Objects whose fields are separate settings. */
+    private static final Set<String> COMPOSITE = Set.of("objectLock", "s3");
+
+    /**
+     * Returns what a Volume that has no volume yet inherits from the stored one of its name.
+     *
+     * @param keys of the volume's group
+     * @return empty if it has created that volume itself, or the volume holds nothing and would be deleted any moment
+     */
+    static Optional<SettingsInheritance> of(Volume resource, io.moorage.protocol.v1.Volume stored, KeyRing keys) {
+        VolumeUsage usage = stored.getUsage();
+        SavedSettings saved = SavedSettings.read(stored.getSpec()).orElseGet(() -> SavedSettings.derive(stored));
+        if (stored.hasCloning()
+                || usage.getEntries() + usage.getKeptVersions() + usage.getHistoryEntries() == 0
+                || saved.uid().equals(resource.getMetadata().getUid())) {
+            return Optional.empty();
+        }
+        ObjectNode present = JSON.valueToTree(resource.getSpec());
+        ObjectNode former = saved.spec().deepCopy();
+        List<String> lost = new ArrayList<>(saved.omitted());
+        lost.removeIf(field -> present.has(field.substring(field.indexOf('.') + 1)));
+        JsonNode isolation = former.remove("isolation");
+        if (isolation != null && isolation.asText().equals("Dedicated") && !isolation.equals(present.get("isolation"))) {
+            lost.add("spec.isolation");
+        }
+        // A clone may have no key of its own, and another volume of the group may have changed the key since.
+        if (present.has("cloneFrom") || !isPresentKey(former.path("encryption"), keys)) {
+            former.remove("encryption");
+        }
+        boolean isWanted = !"false".equals(CustomResources.annotations(resource).get(VolumeMarks.INHERIT_SETTINGS));
+        ObjectNode added = isWanted ? missing(present, former, chosenFields(resource)) : JSON.createObjectNode();
+        if (former.at("/objectLock/enabled").asBoolean()) {
+            if (!present.at("/objectLock/enabled").asBoolean()) {
+                added.withObjectProperty("objectLock").put("enabled", true);
+            }
+            if (!present.path("versioning").asText().equals("Enabled")) {
+                added.put("versioning", "Enabled");
+            }
+        } else if (present.at("/objectLock/enabled").asBoolean()) {
+            added.remove("versioning");
+        }
+        boolean takesLabels = isWanted && SavedSettings.userLabels(resource).isEmpty();
+        return Optional.of(
+                new SettingsInheritance(added, takesLabels ? saved.labels() : Map.of(), isWanted ? lost : List.of()));
+    }
+
+    private static boolean isPresentKey(JsonNode encryption, KeyRing keys) {
+        if (keys.getSource().isEmpty()) {
+            return true;
+        }
+        JsonNode source = parse(keys.getSource());
+        return source.path("keySecretRef").equals(encryption.path("keySecretRef"))
+                && source.path("vault").equals(encryption.path("vault"));
+    }
+
+    private static ObjectNode missing(ObjectNode present, ObjectNode former, Set<String> chosen) {
+        ObjectNode added = JSON.createObjectNode();
+        for (Map.Entry<String, JsonNode> field : former.properties()) {
+            String name = field.getKey();
+            JsonNode own = present.get(name);
+            if (own != null && COMPOSITE.contains(name)) {
+                for (Map.Entry<String, JsonNode> part : field.getValue().properties()) {
+                    // API servers name whoever creates the Volume as owner, but the data has one already.
+                    boolean isOwner = part.getKey().equals("owner") && !chosen.contains(name);
+                    if (!own.has(part.getKey()) || isOwner && !part.getValue().equals(own.get("owner"))) {
+                        added.withObjectProperty(name).set(part.getKey(), part.getValue());
+                    }
+                }
+            } else if (!chosen.contains(name)
+                    && (own == null || own.equals(DEFAULTS.get(name)) && !own.equals(field.getValue()))) {
+                added.set(name, field.getValue());
+            }
+        }
+        return added;
+    }
+
+    /** The fields of the spec that the creator of a Volume is known to have named. */
+    private static Set<String> chosenFields(Volume resource) {
+        Map<String, String> annotations = CustomResources.annotations(resource);
+        Set<String> chosen = new HashSet<>(
+                List.of(annotations.getOrDefault(VolumeMarks.CHOSEN_SETTINGS, "").split(",", -1)));
+        parse(annotations.getOrDefault(LAST_APPLIED, "{}"))
+                .path("spec")
+                .properties()
+                .forEach(field -> chosen.add(field.getKey()));
+        List<ManagedFieldsEntry> managers = resource.getMetadata().getManagedFields();
+        for (ManagedFieldsEntry manager : managers == null ? List.<ManagedFieldsEntry>of() : managers) {
+            // Only a server-side apply owns no defaults.
+            if ("Apply".equals(manager.getOperation()) && manager.getFieldsV1() != null) {
+                JsonNode owned = JSON.valueToTree(manager.getFieldsV1().getAdditionalProperties());
+                owned.path("f:spec").properties().forEach(field -> chosen.add(field.getKey().replaceFirst("^f:", "")));
+            }
+        }
+        return chosen;
+    }
+
+    private static JsonNode parse(String text) {
+        try {
+            return JSON.readTree(text);
+        } catch (JsonProcessingException e) {
+            return JSON.missingNode();
+        }
+    }
+
+    /**
+     * Patches the Volume, and records events.
+     *
+     * @return whether the Volume has changed, so that this round is out of date
+     * @throws KubernetesClientException with code 409 if another client has changed it
+     */
+    boolean apply(KubernetesClient kubernetes, Volume resource, EventRecorder events) {
+        if (spec.isEmpty() && labels.isEmpty()) {
+            if (!lost.isEmpty()) {
+                events.warning(
+                        resource,
+                        "SettingsLost",
+                        "cannot inherit " + String.join(", ", lost) + " of the deleted Volume, because large settings"
+                                + " are not saved and spec.isolation cannot change; set them in a new Volume");
+            }
+            return false;
+        }
+        List<String> names = new ArrayList<>();
+        spec.properties().forEach(field -> names.add(field.getKey()));
+        ObjectNode patch = JSON.createObjectNode();
+        patch.set("spec", spec);
+        ObjectNode metadata = patch.putObject("metadata")
+                .put("resourceVersion", resource.getMetadata().getResourceVersion());
+        if (!labels.isEmpty()) {
+            metadata.set("labels", JSON.valueToTree(labels));
+            names.add("labels");
+        }
+        metadata.putObject("annotations").put(VolumeMarks.INHERITED_SETTINGS, String.join(",", names));
+        Volume patched = kubernetes.resource(resource).patch(PatchContext.of(PatchType.JSON_MERGE), patch.toString());
+        if (patched.getMetadata().getResourceVersion().equals(resource.getMetadata().getResourceVersion())) {
+            // Kubernetes drops the fields of a later release.
+            return false;
+        }
+        events.normal(
+                resource,
+                "SettingsInherited",
+                "got these settings of the deleted Volume whose data it adopts: " + String.join(", ", names));
+        return true;
+    }
+}

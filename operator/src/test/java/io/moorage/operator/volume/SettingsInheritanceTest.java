@@ -1,0 +1,128 @@
+package io.moorage.operator.volume;
+
+import static io.moorage.operator.volume.SavedSettings.JSON;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeMarks;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.KeyRing;
+import io.moorage.protocol.v1.VersioningState;
+import io.moorage.protocol.v1.VolumeSpec;
+import io.moorage.protocol.v1.VolumeUsage;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class SettingsInheritanceTest {
+    private static final String LOCKED =
+            "{'versioning':'Enabled','objectLock':{'enabled':true,'defaultRetention':{'mode':'Compliance','days':3}}}";
+
+    @Test
+    void omittedSettingsAreInherited() throws IOException {
+        String settings = "{'size':'1Gi','maxEntries':9,'replicas':5,'consistency':'Strong','compression':'Zstd',"
+                + "'deduplication':true,'encryption':{'keySecretRef':{'name':'k'},'keyGeneration':2},'historyWindow':'1h',"
+                + "'changes':{'maxCount':0},'versioning':'Suspended','policy':'{}','s3':{'tags':{'Owner':'Müller'}},"
+                + "'deletionPolicy':'Delete'}";
+        Volume former = volume(settings, Map.of());
+        former.getMetadata().setLabels(Map.of("team", "a", "example.org/tool", "b"));
+        SettingsInheritance inherited = inherit(stored(former), volume("{}", Map.of())).orElseThrow();
+        assertThat(inherited.spec()).isEqualTo(json(settings));
+        assertThat(inherited.labels()).isEqualTo(Map.of("team", "a"));
+        assertThat(added(settings, settings, Map.of())).isEmpty();
+    }
+
+    @Test
+    void settingsOfTheNewVolumeWinAlsoIfTheyAreDefaults() throws IOException {
+        String former = "{'size':'1Gi','compression':'Zstd','consistency':'Strong','deletionPolicy':'Delete'}";
+        assertThat(added(former, "{'consistency':'Eventual'}", Map.of(VolumeMarks.CHOSEN_SETTINGS, "size,compression")))
+                .isEqualTo(json("{'deletionPolicy':'Delete'}"));
+        Map<String, String> applied = Map.of(
+                "kubectl.kubernetes.io/last-applied-configuration", "{\"spec\":{\"deletionPolicy\":\"Retain\"}}");
+        assertThat(added(former, "{}", applied).has("deletionPolicy")).isFalse();
+    }
+
+    @Test
+    void objectLockCannotBeLeftBehind() throws IOException {
+        Map<String, String> without = Map.of(VolumeMarks.INHERIT_SETTINGS, "false");
+        assertThat(added(LOCKED, "{'versioning':'Suspended','objectLock':{'enabled':false}}", without))
+                .isEqualTo(json("{'versioning':'Enabled','objectLock':{'enabled':true}}"));
+    }
+
+    @Test
+    void bucketKeepsItsOwnerAndDefaultRetention() throws IOException {
+        String created = "{'versioning':'Enabled','objectLock':{'enabled':true},'s3':{'owner':'admin'}}";
+        assertThat(added("{'s3':{'owner':'alice'}," + LOCKED.substring(1), created, Map.of()))
+                .isEqualTo(json("{'s3':{'owner':'alice'},'objectLock':{'defaultRetention':{'mode':'Compliance','days':3}}}"));
+    }
+
+    @Test
+    void volumeOfAnEarlierReleaseGivesWhatTheStorageNodesKnow() throws IOException {
+        var stored = stored(volume("{}", Map.of())).toBuilder()
+                .setSpec(VolumeSpec.newBuilder()
+                        .setQuotaBytes(1 << 20)
+                        .setVersioning(VersioningState.VERSIONING_STATE_ENABLED))
+                .setComplianceUntilMs(1)
+                .build();
+        assertThat(inherit(stored, volume("{}", Map.of())).orElseThrow().spec())
+                .isEqualTo(json("{'size':'1048576','versioning':'Enabled','objectLock':{'enabled':true}}"));
+    }
+
+    @Test
+    void nothingIsInheritedFromItselfOrFromAnEmptyVolume() throws IOException {
+        Volume former = volume(LOCKED, Map.of());
+        assertThat(inherit(stored(former), former)).isEmpty();
+        assertThat(inherit(stored(former).toBuilder().clearUsage().build(), volume("{}", Map.of())))
+                .isEmpty();
+    }
+
+    @Test
+    void largeSettingsFitOrAreNamedAsLost() throws IOException {
+        String regular = "{'policy':'{" + "arn:aws:s3:::photos/* ".repeat(900) + "}'}";
+        assertThat(added(regular, "{}", Map.of())).isEqualTo(json(regular));
+        String noise = new Random(1).ints(2500).mapToObj(Integer::toHexString).collect(Collectors.joining());
+        var stored = stored(volume("{'maxEntries':9,'policy':'{" + noise + "'}", Map.of()));
+        assertThat(stored.getSpec().getSerializedSize()).isLessThan(StoreLimits.MAX_METADATA_BYTES);
+        SettingsInheritance inherited = inherit(stored, volume("{}", Map.of())).orElseThrow();
+        assertThat(inherited.spec()).isEqualTo(json("{'maxEntries':9}"));
+        assertThat(inherited.lost()).containsExactly("spec.policy");
+    }
+
+    private static JsonNode added(String former, String present, Map<String, String> annotations) throws IOException {
+        return inherit(stored(volume(former, Map.of())), volume(present, annotations))
+                .orElseThrow()
+                .spec();
+    }
+
+    private static Optional<SettingsInheritance> inherit(io.moorage.protocol.v1.Volume stored, Volume resource) {
+        return SettingsInheritance.of(resource, stored, KeyRing.getDefaultInstance());
+    }
+
+    private static io.moorage.protocol.v1.Volume stored(Volume resource) {
+        return io.moorage.protocol.v1.Volume.newBuilder()
+                .setSpec(SavedSettings.save(VolumeSpec.getDefaultInstance(), resource))
+                .setUsage(VolumeUsage.newBuilder().setEntries(1))
+                .build();
+    }
+
+    private static Volume volume(String spec, Map<String, String> annotations) throws IOException {
+        Volume volume = new Volume();
+        volume.setMetadata(new ObjectMetaBuilder()
+                .withName("v")
+                .withUid(UUID.randomUUID().toString())
+                .withAnnotations(annotations)
+                .build());
+        volume.setSpec(JSON.treeToValue(json(spec), io.moorage.crds.VolumeSpec.class));
+        return volume;
+    }
+
+    private static JsonNode json(String text) throws IOException {
+        return JSON.readTree(text.replace('\'', '"'));
+    }
+}
