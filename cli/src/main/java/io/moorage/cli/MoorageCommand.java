@@ -22,12 +22,12 @@ import io.moorage.cli.commands.UpCommand;
 import io.moorage.cli.commands.UserCommands;
 import io.moorage.cli.commands.VolumeCommands;
 import io.moorage.protocol.BuildVersion;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.config.UserText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -120,7 +120,7 @@ public final class MoorageCommand extends CliCommand {
         }
     }
 
-    private static CommandLine commandLine(Session session) {
+    static CommandLine commandLine(Session session) {
         CommandLine commands = new CommandLine(new MoorageCommand(session), new CommandFactory(session));
         commands.registerConverter(Duration.class, Units::parseDuration);
         commands.registerConverter(Path.class, UserText::path);
@@ -191,19 +191,9 @@ public final class MoorageCommand extends CliCommand {
     }
 
     private static Failure unexpected(Session session, Throwable thrown) {
-        String message = thrown instanceof IOException io && io.getMessage() != null ? describe(io) : thrown.toString();
+        String message = Reasons.of(thrown);
         return Failure.of(
                 ExitCode.FAILED, message + (session.debug() ? "" : " (--debug shows the stack trace)"), thrown);
-    }
-
-    /**
-     * The message of a FileSystemException is only the path; its class tells what happened, as in "AccessDenied:
-     * a.txt".
-     */
-    private static String describe(IOException e) {
-        return e instanceof FileSystemException
-                ? e.getClass().getSimpleName().replace("Exception", "") + ": " + e.getMessage()
-                : e.getMessage();
     }
 
     private static String json(Failure failure) {

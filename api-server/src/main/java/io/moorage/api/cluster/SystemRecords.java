@@ -11,6 +11,7 @@ import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.client.kv.KvOperations;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Compare;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
@@ -86,7 +87,7 @@ public final class SystemRecords<T> {
         } catch (IOException e) {
             throw new MoorageException(
                     ErrorCode.ERROR_CODE_INTERNAL,
-                    "record " + prefix + name + " of the system volume cannot be read: " + e.getMessage(),
+                    "record " + prefix + name + " of the system volume cannot be read: " + Reasons.of(e),
                     0,
                     false,
                     Duration.ZERO,

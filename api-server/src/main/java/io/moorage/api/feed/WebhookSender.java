@@ -4,6 +4,7 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.kv.ChangeJson;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Hashes;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Change;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -118,8 +119,7 @@ final class WebhookSender implements AutoCloseable {
                 deadline.cancel(false);
             }
         } catch (IOException e) {
-            return "cannot reach the receiver: "
-                    + (e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage());
+            return "cannot reach the receiver: " + Reasons.of(e);
         }
     }
 

@@ -3,6 +3,7 @@ package io.moorage.api.http;
 import io.javalin.http.Context;
 import io.moorage.client.BodyLengthException;
 import io.moorage.client.MoorageException;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,7 +40,7 @@ public final class Problem extends HttpError {
                 .substring("ERROR_CODE_".length())
                 .toLowerCase(Locale.ROOT)
                 .replace('_', '-');
-        String detail = e.getMessage();
+        String detail = Reasons.of(e);
         if (e instanceof BodyLengthException) {
             code = "length-mismatch";
         }

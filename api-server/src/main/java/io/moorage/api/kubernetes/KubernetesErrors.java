@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.Status;
 import io.fabric8.kubernetes.api.model.StatusCause;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.client.MoorageException;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -130,8 +131,7 @@ final class KubernetesErrors {
                 && k.getStatus().getMessage() != null) {
             return k.getStatus().getMessage();
         }
-        String kind = innermost.getClass().getSimpleName();
-        return innermost.getMessage() == null ? kind : kind + ": " + innermost.getMessage();
+        return Reasons.of(innermost);
     }
 
     /** Logs the same error at most once a minute. */

@@ -2,6 +2,7 @@ package io.moorage.api.kubernetes;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -303,10 +304,34 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                     || !kubernetes.cluster().equals(user.getSpec().clusterRef().name())) {
                 return false;
             }
+            boolean existed = !resource(name).delete().isEmpty();
+            awaitUnwatched(user);
             fresh.invalidateAll();
-            return !resource(name).delete().isEmpty();
+            return existed;
         } catch (KubernetesClientException e) {
             throw errors.of(e, "user '" + name + "'");
+        }
+    }
+
+    /** Waits until this server refuses the keys of a deleted user, for at most {@link #SECRET_WAIT}. */
+    private void awaitUnwatched(StorageUser deleted) {
+        long end = System.nanoTime() + SECRET_WAIT.toNanos();
+        while (storageUsers().stream()
+                .anyMatch(user -> !user.isMarkedForDeletion()
+                        && user.getMetadata()
+                                .getUid()
+                                .equals(deleted.getMetadata().getUid()))) {
+            if (System.nanoTime() - end > 0) {
+                throw new MoorageException(
+                        ErrorCode.ERROR_CODE_UNAVAILABLE,
+                        "StorageUser '" + deleted.getMetadata().getName() + "' is deleted, but its keys work until"
+                                + " Kubernetes has notified this server",
+                        0,
+                        true,
+                        Duration.ofSeconds(1),
+                        null);
+            }
+            Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(20));
         }
     }
 

@@ -4,9 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Table;
+import io.moorage.cli.rest.ApiClient.Answer;
 import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.PercentCoding;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -76,12 +78,17 @@ public final class MembersCommand extends CliCommand {
         protected ExitCode run() throws IOException {
             String group = members.group().path("group").asText();
             String full = session.nodeName(node);
-            JsonNode answer = session.client()
-                    .send(request("/storage/groups/" + PercentCoding.encodePath(group), full)
+            Answer<JsonNode> answer = session.client()
+                    .exchange(request("/storage/groups/" + PercentCoding.encodePath(group), full)
                             .notIdempotent());
+            boolean isDone = answer.status() != HttpURLConnection.HTTP_ACCEPTED;
             session.printAnswer(
-                    answer, full + " " + done(members.volume) + "; see `moorage members " + members.volume + "`");
-            return ExitCode.DONE;
+                    answer.body(),
+                    (isDone
+                                    ? full + " " + done(members.volume)
+                                    : "the change of " + full + " has begun, but is not complete yet")
+                            + "; see `moorage members " + members.volume + "`");
+            return isDone ? ExitCode.DONE : ExitCode.UNAVAILABLE;
         }
     }
 
@@ -104,7 +111,7 @@ public final class MembersCommand extends CliCommand {
 
         @Override
         String done(String volume) {
-            return "is a member of volume " + volume + "'s group, or will be when it has caught up";
+            return "is a member of volume " + volume + "'s group";
         }
     }
 

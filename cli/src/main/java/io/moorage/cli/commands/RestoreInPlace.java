@@ -63,7 +63,7 @@ final class RestoreInPlace {
         cluster.apply(restore);
         if (!request.isDryRun) {
             session.info("restoring volume " + request.volume + " as Restore " + name
-                    + ", which continues if this command is interrupted; `kubectl delete restore " + name
+                    + ", which continues if this command is interrupted; `kubectl delete restores.moorage.io " + name
                     + "` stops it");
         }
         JsonNode outcome = cluster.awaitOutcome(restore, FAILURES);

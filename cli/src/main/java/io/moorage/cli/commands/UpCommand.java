@@ -11,6 +11,7 @@ import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.rest.ApiRequest;
+import io.moorage.protocol.Reasons;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -294,7 +295,7 @@ public final class UpCommand extends CliCommand {
                         cluster.stop("TERM", session::warn);
                         session.info("Stopped; the data stays in " + cluster.directory());
                     } catch (IOException | RuntimeException e) {
-                        session.warn(e.getMessage());
+                        session.warn(Reasons.of(e));
                     }
                 },
                 "stop cluster");

@@ -12,6 +12,7 @@ import io.moorage.localkubernetes.controllers.PodRunner;
 import io.moorage.localkubernetes.controllers.VolumeClaims;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.localkubernetes.server.RequestOptions;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -139,7 +140,7 @@ public final class Kubelet implements PodRunner {
                 reconcile(pod, probedPorts);
             } catch (IOException | RuntimeException e) {
                 LOG.error("Pod {} cannot be run", KubernetesObjects.name(pod), e);
-                status.waiting(pod, "CreateContainerError", String.valueOf(e.getMessage()), null);
+                status.waiting(pod, "CreateContainerError", Reasons.of(e), null);
             }
         }
         probes.forgetAllBut(probedPorts);
@@ -322,7 +323,7 @@ public final class Kubelet implements PodRunner {
             List<String> lines = ProcessFiles.lastLines(process.outputFile(), LOG_LINES_IN_MESSAGES);
             return lines.isEmpty() ? "see its log" : String.join(" ", lines);
         } catch (IOException e) {
-            return "its output cannot be read: " + e.getMessage();
+            return "its output cannot be read: " + Reasons.of(e);
         }
     }
 

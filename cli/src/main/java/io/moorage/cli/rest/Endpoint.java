@@ -1,6 +1,7 @@
 package io.moorage.cli.rest;
 
 import io.moorage.cli.Failure;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.CaCertificates;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -71,7 +72,7 @@ public record Endpoint(String url, String certificateAuthority, String authoriza
                     ? SSLContext.getDefault()
                     : CaCertificates.context(certificateAuthority);
         } catch (GeneralSecurityException e) {
-            throw Failure.usage("the CA certificates for " + url + " cannot be read: " + e.getMessage()
+            throw Failure.usage("the CA certificates for " + url + " cannot be read: " + Reasons.of(e)
                     + "; MOORAGE_CA_FILE must name a PEM file");
         }
     }

@@ -2,6 +2,7 @@ package io.moorage.operator.backup;
 
 import com.google.common.util.concurrent.Futures;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Reasons;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -76,7 +77,7 @@ public final class CopyTasks implements AutoCloseable {
     }
 
     static String explain(Throwable failure) {
-        return failure.getMessage() == null ? failure.toString() : failure.getMessage();
+        return Reasons.of(failure);
     }
 
     Optional<CopyTask> find(String uid) {

@@ -12,6 +12,7 @@ import io.moorage.operator.cluster.resources.StatefulSetUpdate;
 import io.moorage.operator.cluster.resources.UnappliableException;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Names;
+import io.moorage.protocol.Reasons;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -64,7 +65,7 @@ final class DiskGrowth {
                 return true;
             }
         } catch (UnappliableException | KubernetesClientException e) {
-            events.warning(cluster, "DisksCannotGrow", e.getMessage());
+            events.warning(cluster, "DisksCannotGrow", Reasons.of(e));
             return false;
         }
         List<PersistentVolumeClaim> growing =

@@ -5,6 +5,7 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.common.Names;
+import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -78,7 +79,8 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
         return bytesToMove > freeBytes * MAX_FILL
                 ? Optional.of("spec.nodes is " + target + ", but the " + staying.size()
                         + " remaining storage nodes have "
-                        + freeBytes + " bytes free, too little for the " + bytesToMove + " bytes on the others; raise"
+                        + ByteSize.format(freeBytes) + " free, too little for the " + ByteSize.format(bytesToMove)
+                        + " on the others; raise"
                         + " spec.nodes or spec.storage.size, or delete data")
                 : Optional.empty();
     }

@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.EventBuilder;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.moorage.protocol.Reasons;
 import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -63,7 +64,7 @@ public final class EventRecorder {
     }
 
     private void record(HasMetadata about, String type, String reason, String message) {
-        String text = truncate(message, MAX_MESSAGE);
+        String text = truncate(Reasons.withoutClasses(message), MAX_MESSAGE);
         String key = about.getMetadata().getUid() + "/" + reason + "/" + text;
         Instant now = clock.instant();
         synchronized (lastWritten) {

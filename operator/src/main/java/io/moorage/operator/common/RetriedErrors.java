@@ -2,6 +2,7 @@ package io.moorage.operator.common;
 
 import io.javaoperatorsdk.operator.api.monitoring.AggregatedMetrics;
 import io.javaoperatorsdk.operator.api.monitoring.Metrics;
+import io.moorage.protocol.Reasons;
 import java.util.List;
 
 /**
@@ -31,7 +32,7 @@ public final class RetriedErrors implements Metrics {
         } catch (Error e) {
             throw new IllegalStateException(
                     execution.name() + " of " + execution.resourceID() + " failed with an error, and will be retried: "
-                            + e,
+                            + Reasons.of(e),
                     e);
         }
     }

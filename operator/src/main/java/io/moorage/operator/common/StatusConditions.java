@@ -2,6 +2,7 @@ package io.moorage.operator.common;
 
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.ConditionBuilder;
+import io.moorage.protocol.Reasons;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -53,7 +54,7 @@ public final class StatusConditions {
                 .withType(type)
                 .withStatus(status)
                 .withReason(reason)
-                .withMessage(message)
+                .withMessage(Reasons.withoutClasses(message))
                 .withObservedGeneration(generation)
                 .withLastTransitionTime(since)
                 .build();

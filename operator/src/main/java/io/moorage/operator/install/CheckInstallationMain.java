@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.crds.Moorage;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -88,8 +89,7 @@ public final class CheckInstallationMain {
         try {
             return check.probe().problem();
         } catch (IOException | KubernetesClientException e) {
-            // Not getMessage(): some exceptions, such as ConnectException, have none.
-            return Optional.of(e.toString());
+            return Optional.of(Reasons.of(e));
         }
     }
 

@@ -18,6 +18,7 @@ import io.moorage.operator.keys.WrappingKey.Cause;
 import io.moorage.operator.keys.WrappingKey.UnusableKeyException;
 import io.moorage.operator.keys.WrappingKey.Unwrapped;
 import io.moorage.protocol.DataKey;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.v1.ErrorCode;
 import java.nio.ByteBuffer;
@@ -136,8 +137,7 @@ public final class KeySources {
                             .get())
                     .map(found -> Objects.requireNonNullElse(found.getData(), Map.of()));
         } catch (KubernetesClientException e) {
-            throw new UnusableKeyException(
-                    Cause.UNKNOWN, "cannot read Secret " + secret.name() + ": " + e.getMessage());
+            throw new UnusableKeyException(Cause.UNKNOWN, "cannot read Secret " + secret.name() + ": " + Reasons.of(e));
         }
     }
 

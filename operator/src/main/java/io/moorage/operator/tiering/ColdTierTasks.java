@@ -22,6 +22,7 @@ import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.PendingRelease;
@@ -319,7 +320,7 @@ public final class ColdTierTasks {
                             .deliver(clock);
                 }
             } catch (IOException e) {
-                problems.putIfAbsent(key.store(), e.getMessage());
+                problems.putIfAbsent(key.store(), Reasons.of(e));
             }
         }
 

@@ -8,6 +8,7 @@ import io.moorage.client.placement.ColdAudit;
 import io.moorage.client.placement.ColdReleases;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.PlanTiersRequest;
@@ -203,7 +204,7 @@ final class VolumeTiering {
                                 .findFirst()
                                 .orElse(null));
             } catch (IOException e) {
-                auditProblems.put(store, e.getMessage());
+                auditProblems.put(store, Reasons.of(e));
             }
         }
         orphans = found;

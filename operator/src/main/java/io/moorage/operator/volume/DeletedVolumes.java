@@ -19,6 +19,7 @@ import io.moorage.operator.common.StoredLabels;
 import io.moorage.operator.keys.NotedVolumes;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.Pin;
@@ -421,7 +422,7 @@ public final class DeletedVolumes {
             } catch (KubernetesClientException e) {
                 throw new MoorageException(
                         ErrorCode.ERROR_CODE_UNAVAILABLE,
-                        "cannot ask Kubernetes whether resources were deleted: " + e.getMessage());
+                        "cannot ask Kubernetes whether resources were deleted: " + Reasons.of(e));
             }
         }
     }

@@ -61,13 +61,16 @@ record SavedSettings(String uid, ObjectNode spec, Map<String, String> labels, Li
         spec.remove(NOT_SETTINGS);
         ObjectNode document = JSON.createObjectNode();
         document.put("uid", resource.getMetadata().getUid()).set("spec", spec);
-        userLabels(resource).forEach((name, value) -> document.withObjectProperty("labels").put(name, value));
+        userLabels(resource)
+                .forEach((name, value) -> document.withObjectProperty("labels").put(name, value));
         String text = encode(document);
         while (text.length() > MAX_BYTES) {
             Map.Entry<String, JsonNode> largest = spec.properties().stream()
-                    .max(Comparator.comparingInt(field -> field.getValue().toString().length()))
+                    .max(Comparator.comparingInt(
+                            field -> field.getValue().toString().length()))
                     .orElseThrow();
-            if (document.path("labels").toString().length() > largest.getValue().toString().length()) {
+            if (document.path("labels").toString().length()
+                    > largest.getValue().toString().length()) {
                 document.remove("labels");
                 document.withArrayProperty("omitted").add("metadata.labels");
             } else {
@@ -99,12 +102,16 @@ record SavedSettings(String uid, ObjectNode spec, Map<String, String> labels, Li
                 Map<String, String> labels = new TreeMap<>();
                 document.path("labels")
                         .properties()
-                        .forEach(label -> labels.put(label.getKey(), label.getValue().asText()));
+                        .forEach(label ->
+                                labels.put(label.getKey(), label.getValue().asText()));
                 return Optional.of(new SavedSettings(
                         document.path("uid").asText(),
                         document.withObjectProperty("spec"),
                         labels,
-                        document.path("omitted").valueStream().map(JsonNode::asText).toList()));
+                        document.path("omitted")
+                                .valueStream()
+                                .map(JsonNode::asText)
+                                .toList()));
             } catch (IOException | IllegalArgumentException | UnsupportedOperationException e) {
                 LOG.warn("volume {}: cannot read its label {}", stored.getName(), LABEL, e);
                 return Optional.empty();
@@ -151,7 +158,8 @@ record SavedSettings(String uid, ObjectNode spec, Map<String, String> labels, Li
                             });
         }
         if (stored.getChanges().getOff() || stored.getChanges().getMaxCount() > 0) {
-            spec.withObjectProperty("changes").put("maxCount", stored.getChanges().getMaxCount());
+            spec.withObjectProperty("changes")
+                    .put("maxCount", stored.getChanges().getMaxCount());
         }
         if (stored.getChanges().getMaxValueBytes() > 0) {
             spec.withObjectProperty("changes")
@@ -182,8 +190,8 @@ record SavedSettings(String uid, ObjectNode spec, Map<String, String> labels, Li
         if (text.startsWith("{")) {
             return JSON.readTree(text);
         }
-        try (InputStream in =
-                new InflaterInputStream(new ByteArrayInputStream(Base64.getDecoder().decode(text)))) {
+        try (InputStream in = new InflaterInputStream(
+                new ByteArrayInputStream(Base64.getDecoder().decode(text)))) {
             return JSON.readTree(in.readNBytes(MAX_INFLATED_BYTES));
         }
     }

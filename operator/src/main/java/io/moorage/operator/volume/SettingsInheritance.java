@@ -65,7 +65,9 @@ record SettingsInheritance(ObjectNode spec, Map<String, String> labels, List<Str
         List<String> lost = new ArrayList<>(saved.omitted());
         lost.removeIf(field -> present.has(field.substring(field.indexOf('.') + 1)));
         JsonNode isolation = former.remove("isolation");
-        if (isolation != null && isolation.asText().equals("Dedicated") && !isolation.equals(present.get("isolation"))) {
+        if (isolation != null
+                && isolation.asText().equals("Dedicated")
+                && !isolation.equals(present.get("isolation"))) {
             lost.add("spec.isolation");
         }
         // A clone may have no key of its own, and another volume of the group may have changed the key since.
@@ -122,8 +124,8 @@ record SettingsInheritance(ObjectNode spec, Map<String, String> labels, List<Str
     /** The fields of the spec that the creator of a Volume is known to have named. */
     private static Set<String> chosenFields(Volume resource) {
         Map<String, String> annotations = CustomResources.annotations(resource);
-        Set<String> chosen = new HashSet<>(
-                List.of(annotations.getOrDefault(VolumeMarks.CHOSEN_SETTINGS, "").split(",", -1)));
+        Set<String> chosen = new HashSet<>(List.of(
+                annotations.getOrDefault(VolumeMarks.CHOSEN_SETTINGS, "").split(",", -1)));
         parse(annotations.getOrDefault(LAST_APPLIED, "{}"))
                 .path("spec")
                 .properties()
@@ -133,7 +135,9 @@ record SettingsInheritance(ObjectNode spec, Map<String, String> labels, List<Str
             // Only a server-side apply owns no defaults.
             if ("Apply".equals(manager.getOperation()) && manager.getFieldsV1() != null) {
                 JsonNode owned = JSON.valueToTree(manager.getFieldsV1().getAdditionalProperties());
-                owned.path("f:spec").properties().forEach(field -> chosen.add(field.getKey().replaceFirst("^f:", "")));
+                owned.path("f:spec")
+                        .properties()
+                        .forEach(field -> chosen.add(field.getKey().replaceFirst("^f:", "")));
             }
         }
         return chosen;
@@ -176,7 +180,9 @@ record SettingsInheritance(ObjectNode spec, Map<String, String> labels, List<Str
         }
         metadata.putObject("annotations").put(VolumeMarks.INHERITED_SETTINGS, String.join(",", names));
         Volume patched = kubernetes.resource(resource).patch(PatchContext.of(PatchType.JSON_MERGE), patch.toString());
-        if (patched.getMetadata().getResourceVersion().equals(resource.getMetadata().getResourceVersion())) {
+        if (patched.getMetadata()
+                .getResourceVersion()
+                .equals(resource.getMetadata().getResourceVersion())) {
             // Kubernetes drops the fields of a later release.
             return false;
         }

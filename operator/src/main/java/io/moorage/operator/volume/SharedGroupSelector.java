@@ -8,6 +8,8 @@ import io.moorage.protocol.GroupId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -79,15 +81,29 @@ final class SharedGroupSelector {
                                 + " data"));
     }
 
+    /** Says how to get a group with this many replicas. A first entry in spec.groups replaces the default groups, so it names them too. */
+    static String adviseToAddPool(StorageCluster cluster, int replicas) {
+        String field = "spec.groups of StorageCluster " + cluster.getMetadata().getName();
+        if (!cluster.getSpec().groups().isEmpty() || cluster.getStatus() == null) {
+            return "add {replicas: " + replicas + ", count: 1} to " + field;
+        }
+        Map<Integer, Integer> pools = new TreeMap<>(Map.of(replicas, 1));
+        cluster.getStatus().groups().stream()
+                .filter(group -> !Boolean.TRUE.equals(group.dedicated()) && group.replicas() != null)
+                .forEach(group -> pools.merge(group.replicas(), 1, Integer::sum));
+        return "set " + field + " to "
+                + pools.entrySet().stream()
+                        .map(pool -> "{replicas: " + pool.getKey() + ", count: " + pool.getValue() + "}")
+                        .toList();
+    }
+
     private static String noSuchGroup(StorageCluster cluster, int replicas, TreeSet<Integer> factors) {
         String clusterName = cluster.getMetadata().getName();
         if (replicas > cluster.getSpec().nodes()) {
             return "spec.replicas is " + replicas + ", but StorageCluster " + clusterName + " has "
-                    + cluster.getSpec().nodes() + " nodes; raise its spec.nodes, or create the Volume anew with fewer"
-                    + " replicas";
+                    + cluster.getSpec().nodes() + " nodes; raise its spec.nodes, or lower spec.replicas";
         }
         return "spec.replicas is " + replicas + ", but the groups of StorageCluster " + clusterName + " have " + factors
-                + " replicas; add {replicas: " + replicas + ", count: 1} to its spec.groups, or create the Volume anew"
-                + " with one of these numbers";
+                + " replicas; " + adviseToAddPool(cluster, replicas) + ", or set spec.replicas to one of these numbers";
     }
 }

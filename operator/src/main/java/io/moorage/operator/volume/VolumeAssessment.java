@@ -180,8 +180,8 @@ record VolumeAssessment(
                         ? new Explanation("ReplicasChanging", which + ", and move to others")
                         : new Explanation(
                                 "NoSuchGroup",
-                                which + ", and no other group can take them; add {replicas: " + replicas
-                                        + ", count: 1} to spec.groups of StorageCluster " + clusterName));
+                                which + ", and no other group can take them; "
+                                        + SharedGroupSelector.adviseToAddPool(cluster, replicas)));
     }
 
     /** How many members the group should have, by the cluster's status. */

@@ -284,7 +284,10 @@ final class VolumeLifecycle {
         } catch (MoorageException e) {
             catalogs.invalidate(cluster);
             if (!changesBehavior || PERMANENT_REFUSALS.contains(e.code())) {
-                LOG.debug("Volume {}: cannot change its settings", volume.getSpec().getName(), e);
+                LOG.debug(
+                        "Volume {}: cannot change its settings",
+                        volume.getSpec().getName(),
+                        e);
                 Explanation refused = new Explanation(
                         VolumeMarks.SETTINGS_REFUSED,
                         "the storage nodes refuse its settings, and keep the former ones: " + e.getMessage()
@@ -418,7 +421,8 @@ final class VolumeLifecycle {
                 .isPresent();
         return isAdopted
                 ? stored
-                : SavedSettings.save(StoredLabels.setPolicy(stored, deleted.getSpec().deletionPolicy()), deleted);
+                : SavedSettings.save(
+                        StoredLabels.setPolicy(stored, deleted.getSpec().deletionPolicy()), deleted);
     }
 
     /** Fills a new volume from a backup. The status names no volume until everything is there, so that API servers do not use it before. */

@@ -162,7 +162,8 @@ final class VolumeLocator {
                                     .map(group -> group.id().toString())
                                     .sorted()
                                     .toList()
-                            + "; set status.group to the right one");
+                            + "; choose one: kubectl patch volumes.moorage.io " + name
+                            + " --subresource=status --type=merge -p '{\"status\":{\"group\":\"ID\"}}'");
         }
         if (holders.size() == 1) {
             return adopt(holders.get(0));
@@ -224,7 +225,7 @@ final class VolumeLocator {
                         + cluster.getMetadata().getName()
                         + (holders.isEmpty()
                                 ? " has no such volume; create it, or create this Volume anew with another source"
-                                : " has data of that name in several groups; delete the data that no Volume uses"));
+                                : " has data of that name in several groups; wait if that volume is being encrypted, and else copy its files into a Volume without spec.cloneFrom"));
     }
 
     /** The objects of a former bucket move within a group, without copying them. */

@@ -158,7 +158,7 @@ public final class VolumeReconciler implements Reconciler<Volume> {
                         ? Optional.of(VolumeAssessment.unavailable(new Explanation(
                                 "ClusterUnreadable",
                                 cluster.get().unreadable().get().message())))
-                        : lifecycle.step(volume, cluster.get());
+                        : lifecycle.step(volume, cluster.get(), context.getClient());
         if (assessed.isEmpty()) {
             return UpdateControl.<Volume>noUpdate().rescheduleAfter(retryDelays.soon());
         }

@@ -32,7 +32,8 @@ class SettingsInheritanceTest {
                 + "'deletionPolicy':'Delete'}";
         Volume former = volume(settings, Map.of());
         former.getMetadata().setLabels(Map.of("team", "a", "example.org/tool", "b"));
-        SettingsInheritance inherited = inherit(stored(former), volume("{}", Map.of())).orElseThrow();
+        SettingsInheritance inherited =
+                inherit(stored(former), volume("{}", Map.of())).orElseThrow();
         assertThat(inherited.spec()).isEqualTo(json(settings));
         assertThat(inherited.labels()).isEqualTo(Map.of("team", "a"));
         assertThat(added(settings, settings, Map.of())).isEmpty();
@@ -59,7 +60,8 @@ class SettingsInheritanceTest {
     void bucketKeepsItsOwnerAndDefaultRetention() throws IOException {
         String created = "{'versioning':'Enabled','objectLock':{'enabled':true},'s3':{'owner':'admin'}}";
         assertThat(added("{'s3':{'owner':'alice'}," + LOCKED.substring(1), created, Map.of()))
-                .isEqualTo(json("{'s3':{'owner':'alice'},'objectLock':{'defaultRetention':{'mode':'Compliance','days':3}}}"));
+                .isEqualTo(json(
+                        "{'s3':{'owner':'alice'},'objectLock':{'defaultRetention':{'mode':'Compliance','days':3}}}"));
     }
 
     @Test

@@ -4,6 +4,7 @@ import com.nimbusds.jose.util.DefaultResourceRetriever;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.moorage.api.users.Users.Subject;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.CaCertificates;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -220,7 +221,7 @@ public final class TokenVerifier {
             try {
                 return CaCertificates.context(caCertificates).getSocketFactory();
             } catch (GeneralSecurityException e) {
-                throw new IOException("the issuer's CA certificates cannot be used: " + e.getMessage(), e);
+                throw new IOException("the issuer's CA certificates cannot be used: " + Reasons.of(e), e);
             }
         }
     }

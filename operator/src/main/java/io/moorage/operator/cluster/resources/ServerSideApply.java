@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.moorage.protocol.Reasons;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -40,7 +41,7 @@ final class ServerSideApply {
                         "RejectedByKubernetes",
                         "Kubernetes rejects " + name(desired) + ": "
                                 + (e.getStatus() == null
-                                        ? e.getMessage()
+                                        ? Reasons.of(e)
                                         : e.getStatus().getMessage()));
             }
             throw e;
