@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -64,7 +65,9 @@ final class TreeReader {
     }
 
     static List<TreeNode> nodes(Repository repository, String tree) throws IOException {
-        return JSON.readValue(repository.load(tree), Tree.class).nodes();
+        // Go writes an empty list as null.
+        return Objects.requireNonNullElse(
+                JSON.readValue(repository.load(tree), Tree.class).nodes(), List.of());
     }
 
     private List<TreeNode> readableNodes(String directory, String tree) throws IOException {
@@ -89,10 +92,10 @@ final class TreeReader {
 
     /** Keys of a directory's entries begin with its name and "/". Portions are in the order of their names. */
     private static String sortKey(TreeNode node) {
-        if (node.name().startsWith(KeyNames.PORTION)) {
+        if (node.isPortion()) {
             return node.name();
         }
-        return KeyNames.decode(node.name()) + (node.isDirectory() ? "/" : "");
+        return node.keyPart() + (node.isDirectory() ? "/" : "");
     }
 
     /** The present entry; empty after the last one. */
@@ -111,7 +114,7 @@ final class TreeReader {
             KeyedNode keyed = level.nodes().next();
             TreeNode node = keyed.node();
             if (node.isDirectory()) {
-                enter(node.name().startsWith(KeyNames.PORTION) ? level.directory() : keyed.key(), node.subtree());
+                enter(node.isPortion() ? level.directory() : keyed.key(), node.subtree());
             }
             boolean isEntry = !node.isDirectory() || node.attributes() != null;
             if (isEntry && keyed.key().startsWith(prefix)) {

@@ -3,30 +3,27 @@ package io.moorage.backup;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.backup.repository.BlobType;
 import io.moorage.backup.repository.Repository;
-import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Writes entries, which come in byte order of their keys, as trees. A directory
- * with thousands of files is cut into portions, at boundaries that the hashes of the names decide: a file that is added then changes one
- * portion only, and the others are not stored again.
+ * is one blob, which must fit into memory. So one with more than 25,000 names is cut into portions, which restic shows as subdirectories.
+ * The hashes of the names decide the boundaries: a file that is added changes one portion only, and the others are not stored again.
  *
  * <p>A directory can be written only when its files are copied. Closed directories therefore wait in a queue, so that the files of the
  * next ones are copied meanwhile. Only these and the directories of the present key are in memory. Not thread-safe.
  */
 final class TreeWriter {
     private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int MAX_UNCUT = 25_000;
     private static final int MIN_PORTION = 2000;
     private static final int MAX_PORTION = 16_000;
     private static final int PORTION_MASK = 1023;
@@ -34,6 +31,7 @@ final class TreeWriter {
     private static final int MAX_WAITING_NODES = 1000;
 
     private final Repository repository;
+    private final int maxUncut;
     /** From the volume's top directory to that of the present key. */
     private final List<Directory> open = new ArrayList<>();
 
@@ -46,6 +44,10 @@ final class TreeWriter {
         private final String part;
         private Entry entry;
         private final List<CompletableFuture<TreeNode>> nodes = new ArrayList<>();
+        /** Lengths of the complete portions at the start of {@link #nodes}, in case the directory is cut. */
+        private final Deque<Integer> portionLengths = new ArrayDeque<>();
+
+        private int nodesSinceBoundary;
         private final List<TreeNode> portions = new ArrayList<>();
         private final CompletableFuture<TreeNode> written = new CompletableFuture<>();
 
@@ -55,11 +57,17 @@ final class TreeWriter {
     }
 
     TreeWriter(Repository repository) {
+        this(repository, MAX_UNCUT);
+    }
+
+    /** @param maxUncut a directory with more names is cut into portions */
+    TreeWriter(Repository repository, int maxUncut) {
         this.repository = repository;
+        this.maxUncut = maxUncut;
         open.add(new Directory(""));
     }
 
-    /** Adds a file. @param node may be completed later; null leaves the file out */
+    /** Adds a file. @param node is named by the last part of the key, and may be completed later; null leaves the file out */
     void addFile(String key, CompletableFuture<TreeNode> node) throws IOException {
         String[] parts = key.split("/", -1);
         enter(parts, parts.length - 1);
@@ -106,23 +114,29 @@ final class TreeWriter {
         while (waitingNodes > remainingNodes) {
             Directory oldest = closed.remove();
             waitingNodes -= 1 + oldest.nodes.size();
-            oldest.written.complete(TreeNode.directory(KeyNames.encode(oldest.part), oldest.entry, write(oldest)));
+            oldest.written.complete(TreeNode.directory(oldest.part, oldest.entry, write(oldest)));
         }
     }
 
     private void add(Directory directory, String part, CompletableFuture<TreeNode> node) throws IOException {
         directory.nodes.add(node);
-        int size = directory.nodes.size();
+        int size = ++directory.nodesSinceBoundary;
         if (size >= MAX_PORTION || size >= MIN_PORTION && (part.hashCode() & PORTION_MASK) == 0) {
+            directory.portionLengths.add(size);
+            directory.nodesSinceBoundary = 0;
+        }
+        boolean isCut = !directory.portions.isEmpty() || directory.nodes.size() > maxUncut;
+        while (isCut && !directory.portionLengths.isEmpty()) {
             writeClosed(0);
-            endPortion(directory);
+            endPortion(directory, directory.portionLengths.remove());
         }
     }
 
-    private void endPortion(Directory directory) throws IOException {
+    private void endPortion(Directory directory, int length) throws IOException {
         String name = String.format(Locale.ROOT, "%s%08d", KeyNames.PORTION, directory.portions.size());
-        directory.portions.add(TreeNode.directory(name, null, write(directory.nodes)));
-        directory.nodes.clear();
+        List<CompletableFuture<TreeNode>> portion = directory.nodes.subList(0, length);
+        directory.portions.add(TreeNode.directory(name, null, write(portion)));
+        portion.clear();
     }
 
     private String write(Directory directory) throws IOException {
@@ -130,34 +144,25 @@ final class TreeWriter {
             return write(directory.nodes);
         }
         if (!directory.nodes.isEmpty()) {
-            endPortion(directory);
+            endPortion(directory, directory.nodes.size());
         }
         return save(directory.portions);
     }
 
     private String write(List<CompletableFuture<TreeNode>> pending) throws IOException {
         List<TreeNode> nodes = new ArrayList<>();
-        Set<String> files = new HashSet<>();
         for (CompletableFuture<TreeNode> each : pending) {
             TreeNode node = Workers.await(each);
             if (node != null) {
                 nodes.add(node);
-                if (!node.isDirectory()) {
-                    files.add(node.name());
-                }
             }
         }
-        nodes.replaceAll(node -> node.isDirectory() && files.contains(node.name())
-                ? node.withName(node.name() + KeyNames.BESIDE_FILE)
-                : node);
-        return save(nodes);
+        return save(KeyNames.assign(nodes));
     }
 
+    /** @param nodes in the order of their names */
     private String save(List<TreeNode> nodes) throws IOException {
-        List<TreeNode> sorted = nodes.stream()
-                .sorted(Comparator.comparing(TreeNode::name, StoreLimits.KEY_ORDER))
-                .toList();
-        byte[] json = JSON.writeValueAsBytes(Map.of("nodes", sorted));
+        byte[] json = JSON.writeValueAsBytes(Map.of("nodes", nodes));
         return repository.save(BlobType.TREE, json, json.length);
     }
 
@@ -170,6 +175,6 @@ final class TreeWriter {
 
     /** Writes the directory that has the volume, and what else belongs to the backup. */
     String finish(List<TreeNode> top) throws IOException {
-        return save(top);
+        return save(KeyNames.assign(top));
     }
 }

@@ -224,7 +224,7 @@ public final class VolumeBackup {
             if (entry.getKind() == EntryKind.ENTRY_KIND_DIRECTORY) {
                 trees.addDirectory(key, entry);
             } else {
-                String name = KeyNames.encode(key.substring(key.lastIndexOf('/') + 1));
+                String name = key.substring(key.lastIndexOf('/') + 1);
                 trees.addFile(
                         key,
                         contents.get(key)

@@ -1,13 +1,16 @@
 package io.moorage.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
+import io.moorage.backup.repository.BlobType;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.Repository.Access;
 import io.moorage.backup.repository.TargetLocation;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +28,24 @@ import org.junit.jupiter.api.io.TempDir;
 
 class TreesTest {
     private static final String[] PARTS = {
-        "a", "b", "a!", "a0", "", ".", "..", "%", "%dir", "%part-1", "\u0001", "\ud83d\ude00", "\uffee"
+        "a",
+        "b",
+        "a!",
+        "a0",
+        "",
+        ".",
+        "..",
+        "%",
+        "%dir",
+        "%part-1",
+        "%empty",
+        "%2E",
+        "a%dir",
+        "\\\"",
+        "x".repeat(300),
+        "\u0001",
+        "\ud83d\ude00",
+        "\uffee"
     };
 
     @TempDir
@@ -88,7 +108,7 @@ class TreesTest {
     @Test
     @Timeout(30)
     void laterDirectoriesDoNotWaitForAFileThatIsBeingCopied() throws IOException {
-        TreeWriter writer = new TreeWriter(repository);
+        TreeWriter writer = new TreeWriter(repository, 2000);
         TreeNode file = TreeNode.file("f", Entry.getDefaultInstance(), List.of());
         CompletableFuture<TreeNode> slow = new CompletableFuture<>();
         writer.addFile("0/f", slow);
@@ -105,6 +125,20 @@ class TreesTest {
         assertThat(TreeReader.nodes(repository, top.subtree()).get(0).name()).startsWith(KeyNames.PORTION);
     }
 
+    @Test
+    void treesOfResticWithUnsignedNumbersAreRead() throws IOException {
+        byte[] json = """
+                {"nodes":[{"name":"a","type":"symlink","mode":4294967295,"uid":4294967294,"gid":4294967294,
+                  "inode":18446744073709551615,"device_id":18446744073709551615,"linktarget":"b","content":null},
+                 {"name":"100%","type":"file","content":[]}]}
+                """.getBytes(StandardCharsets.UTF_8);
+        String tree = repository.save(BlobType.TREE, json, json.length);
+        repository.flush();
+        assertThat(TreeReader.nodes(repository, tree))
+                .extracting(TreeNode::keyPart, TreeNode::uid)
+                .containsExactly(tuple("a", 4294967294L), tuple("100%", 0L));
+    }
+
     private List<String> portions(TreeNode top) throws IOException {
         TreeNode directory = TreeReader.nodes(repository, top.subtree()).get(0);
         List<String> trees = new ArrayList<>();
@@ -119,7 +153,7 @@ class TreesTest {
             if (key.endsWith("/")) {
                 writer.addDirectory(key, entry);
             } else {
-                String name = KeyNames.encode(key.substring(key.lastIndexOf('/') + 1));
+                String name = key.substring(key.lastIndexOf('/') + 1);
                 writer.addFile(key, CompletableFuture.completedFuture(TreeNode.file(name, entry, List.of())));
             }
         }

@@ -2,7 +2,6 @@ package io.moorage.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
@@ -31,12 +30,10 @@ import io.moorage.testkit.InProcessCluster;
 import io.moorage.testkit.TestFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -366,7 +363,6 @@ class VolumeBackupTest {
         try (Repository repository = open(Access.MAINTAIN)) {
             maintain(repository, Set.of());
         }
-        assumeTrue(hasRestic(), "restic is not installed");
         assertThat(restic("check", "--read-data")).contains("no errors were found");
         Path target = directory.resolve("target");
         restic("restore", "latest", "--target", target.toString(), "--include", "/photos/docs");
@@ -383,24 +379,7 @@ class VolumeBackupTest {
         }
     }
 
-    private static boolean hasRestic() throws InterruptedException {
-        try {
-            return new ProcessBuilder("restic", "version").start().waitFor() == 0;
-        } catch (IOException e) {
-            return false;
-        }
-    }
-
     private String restic(String... arguments) throws Exception {
-        List<String> command = new ArrayList<>(List.of("restic", "--no-cache"));
-        command.addAll(List.of(arguments));
-        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-        builder.environment()
-                .put("RESTIC_REPOSITORY", directory.resolve("repository").toString());
-        builder.environment().put("RESTIC_PASSWORD", PASSWORD);
-        Process process = builder.start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
-        return output;
+        return new Restic(directory.resolve("repository"), PASSWORD).run(arguments);
     }
 }

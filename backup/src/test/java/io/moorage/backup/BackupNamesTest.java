@@ -1,0 +1,167 @@
+package io.moorage.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.moorage.backup.InPlaceRestore.Options;
+import io.moorage.backup.RestoreReport.Outcome;
+import io.moorage.backup.repository.Repository;
+import io.moorage.backup.repository.Repository.Access;
+import io.moorage.backup.repository.StoredBackup;
+import io.moorage.client.CallOptions;
+import io.moorage.client.PutOptions;
+import io.moorage.client.VolumeStore;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.Precondition;
+import io.moorage.testkit.InProcessCluster;
+import io.moorage.testkit.TestFiles;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks the names, modes and times in backups: as restic sees them, and in a backup of an earlier release. */
+class BackupNamesTest {
+    private static final CallOptions CALL = EntryWriter.OPTIONS;
+    private static final Precondition ALWAYS = Precondition.getDefaultInstance();
+    private static final String TIME = "2001-02-03T04:05:06.123456Z";
+
+    private static InProcessCluster cluster;
+
+    @TempDir
+    Path directory;
+
+    @BeforeAll
+    static void start(@TempDir Path nodes) throws Exception {
+        cluster = new InProcessCluster(nodes, 1, Map.of());
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    @Test
+    void backupOfAnEarlierReleaseIsRestoredAndContinued() throws Exception {
+        VolumeStore volume = cluster.volume("earlier");
+        try (Repository repository = Repository.open(
+                PercentNamedBackup.copyTo(directory.resolve("repository")),
+                PercentNamedBackup.PASSWORD,
+                Access.APPEND)) {
+            StoredBackup earlier = repository.backups().get(0);
+            new VolumeRestore(repository, earlier).run(volume, "", progress -> {});
+            assertThat(keys(volume)).isEqualTo(PercentNamedBackup.keys());
+            for (String key : PercentNamedBackup.FILES) {
+                assertThat(TestFiles.get(volume, key, CALL)).asString(UTF_8).isEqualTo(key);
+            }
+
+            put(volume, "new 5%", "0600", TIME);
+            assertThat(backUp(PercentNamedBackup.asSource(volume), repository))
+                    .as("bytes that were read")
+                    .isEqualTo("new 5%".length());
+            StoredBackup later = repository.backups().get(1);
+
+            volume.delete("100%", ALWAYS, CALL);
+            put(volume, "aA", "0600", TIME);
+            RestoreReport report = restoreInPlace(repository, earlier, volume, "first");
+            assertThat(report.keys(Outcome.ADDED)).containsExactly("100%");
+            assertThat(report.keys(Outcome.DELETED)).containsExactlyInAnyOrder("aA", "new 5%");
+
+            report = restoreInPlace(repository, later, volume, "second");
+            assertThat(report.keys(Outcome.ADDED)).containsExactly("new 5%");
+            assertThat(report.count(Outcome.UNCHANGED))
+                    .isEqualTo(PercentNamedBackup.keys().size());
+        }
+        Path restored = restoreWithRestic().resolve("photos");
+        assertThat(restored.resolve("many").toFile().list()).hasSize(2050);
+        for (String key : List.of("100%", "100%25", "%empty", "%2E%2E", "a%dir/b", "%part-00000000/a")) {
+            assertThat(restored.resolve(key)).hasContent(key);
+        }
+        assertThat(restored.resolve("back\\slash \"quoted\"")).exists();
+        assertThat(restored.resolve("a%dir%2/b")).hasContent("a/b");
+        assertThat(restored.resolve("x/%2E%2E/ok.txt")).hasContent("x/../ok.txt");
+    }
+
+    @Test
+    void resticRestoresModesAndTimes() throws Exception {
+        VolumeStore volume = cluster.volume("modes");
+        volume.makeDirectory("private/", metadata("0700", TIME), ALWAYS, CALL);
+        volume.makeDirectory("private/shared/", metadata("03775", TIME), ALWAYS, CALL);
+        put(volume, "private/run", "0750", TIME);
+        put(volume, "of another program", "33188", "+12345-01-01T00:00:00Z");
+        try (Repository repository = Repository.open(
+                PercentNamedBackup.location(directory.resolve("repository")),
+                PercentNamedBackup.PASSWORD,
+                Access.APPEND)) {
+            assertThat(backUp(volume, repository)).isPositive();
+            assertThat(backUp(volume, repository))
+                    .as("bytes that were read again")
+                    .isZero();
+        }
+        Path restored = restoreWithRestic().resolve("modes");
+        assertThat(describe(restored.resolve("private"))).isEqualTo("40700 " + TIME);
+        assertThat(describe(restored.resolve("private/shared"))).isEqualTo("43775 " + TIME);
+        assertThat(describe(restored.resolve("private/run"))).isEqualTo("100750 " + TIME);
+        long written = volume.stat("of another program", CALL).orElseThrow().getModifiedAtMs();
+        assertThat(describe(restored.resolve("of another program")))
+                .isEqualTo("100644 " + Instant.ofEpochMilli(written));
+    }
+
+    private static String describe(Path path) throws IOException {
+        return Integer.toOctalString((int) Files.getAttribute(path, "unix:mode")) + " "
+                + Files.getLastModifiedTime(path).toInstant();
+    }
+
+    private static List<MetadataItem> metadata(String mode, String mtime) {
+        return List.of(
+                MetadataItem.newBuilder().setName("mode").setValue(mode).build(),
+                MetadataItem.newBuilder().setName("mtime").setValue(mtime).build());
+    }
+
+    private static void put(VolumeStore volume, String key, String mode, String mtime) throws IOException {
+        byte[] content = key.getBytes(UTF_8);
+        PutOptions options = new PutOptions(key, "", metadata(mode, mtime), ALWAYS, List::of);
+        volume.put(options, new ByteArrayInputStream(content), content.length, CALL);
+    }
+
+    private static List<String> keys(VolumeStore volume) {
+        List<String> keys = new ArrayList<>();
+        VolumeListing listing = new VolumeListing(volume, "", CALL);
+        for (Optional<Entry> next = listing.next(); next.isPresent(); next = listing.next()) {
+            keys.add(next.get().getKey());
+        }
+        return keys;
+    }
+
+    /** Makes a backup, and returns the number of bytes that it read. */
+    private static long backUp(VolumeStore volume, Repository repository) throws Exception {
+        VolumeBackup backup = new VolumeBackup(volume, repository, 0, 1e9, progress -> {});
+        backup.run(Instant.parse("2026-12-02T00:00:00Z"), "main", "kind: Volume\n", List.of());
+        return backup.progress().copiedBytes();
+    }
+
+    private static RestoreReport restoreInPlace(
+            Repository repository, StoredBackup backup, VolumeStore volume, String snapshot) throws Exception {
+        long base = volume.history().createSnapshot(snapshot, CALL).pin().getVersion();
+        return new InPlaceRestore(repository, backup, volume, new Options("", true, false, base), report -> {}).run();
+    }
+
+    private Path restoreWithRestic() throws Exception {
+        Path target = directory.resolve("restored");
+        Restic restic = new Restic(directory.resolve("repository"), PercentNamedBackup.PASSWORD);
+        assertThat(restic.run("check")).contains("no errors were found");
+        assertThat(restic.run("restore", "latest", "--target", target.toString()))
+                .doesNotContain("error");
+        return target;
+    }
+}
