@@ -131,7 +131,7 @@ public final class KubernetesControlPlane implements ControlPlane {
         if (volume.isEmpty() || VolumeResources.isBeingDeleted(volume.get())) {
             return Optional.empty();
         }
-        Volume there = volume.get();
+        Volume there = UnreadableResources.requireReadable(volume.get());
         return Optional.of(VolumeResources.home(there)
                 .orElseThrow(() -> new MoorageException(
                         ErrorCode.ERROR_CODE_UNAVAILABLE,

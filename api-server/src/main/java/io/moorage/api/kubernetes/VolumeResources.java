@@ -14,6 +14,7 @@ import io.moorage.client.control.ControlPlane.VolumeUpdate;
 import io.moorage.client.control.ManagedVolume;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.S3SettingsBuilder;
 import io.moorage.crds.ValidationRules;
 import io.moorage.crds.Volume;
@@ -269,10 +270,7 @@ final class VolumeResources {
         return ChangeRetention.newBuilder()
                 .setOff(feed.maxCount() != null && feed.maxCount() == 0)
                 .setMaxCount(feed.maxCount() == null ? 0 : feed.maxCount())
-                .setMaxValueBytes(
-                        feed.maxValueSize() == null
-                                ? 0
-                                : Quantity.getAmountInBytes(feed.maxValueSize()).longValue())
+                .setMaxValueBytes(PromisedSpace.bytes(feed.maxValueSize()))
                 .build();
     }
 
@@ -346,7 +344,7 @@ final class VolumeResources {
                 volume.getMetadata().getName(),
                 Instant.ofEpochMilli(createdAt(volume)),
                 volume.getMetadata().getResourceVersion(),
-                volume.getSpec(),
+                UnreadableResources.listedSpec(volume),
                 volume.getStatus() != null && volume.getStatus().keyGeneration() != null);
     }
 
