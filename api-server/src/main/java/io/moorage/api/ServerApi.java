@@ -66,6 +66,7 @@ final class ServerApi {
         json.put("kubernetes.cluster", config.kubernetes().cluster());
         json.put("kubernetes.namespace", config.kubernetes().namespace());
         json.put("kubernetes.kubeconfig", config.kubernetes().kubeconfig());
+        json.put("kubernetes.server", config.kubernetes().server());
         json.put("limits.concurrent-requests", config.limits().concurrentRequests());
         json.put("limits.concurrent-uploads", config.limits().concurrentUploads());
         json.put("limits.min-bytes-per-second", config.limits().minBytesPerSecond());

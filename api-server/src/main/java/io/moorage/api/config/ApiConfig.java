@@ -97,8 +97,13 @@ public record ApiConfig(
      * @param namespace null: the pod's own, or that of the current context of the kubeconfig file
      * @param kubeconfig file with the address and credentials of the Kubernetes API; null: those of the service account, or of the
      *     default kubeconfig file
+     * @param server URL of a Kubernetes API that asks for no credentials, instead of a kubeconfig file; may be null
      */
-    public record Kubernetes(String cluster, String namespace, String kubeconfig) {}
+    public record Kubernetes(String cluster, String namespace, String kubeconfig, String server) {
+        public Kubernetes(String cluster, String namespace, String kubeconfig) {
+            this(cluster, namespace, kubeconfig, null);
+        }
+    }
 
     /**
      * @param concurrentRequests requests that run at once, per front end; others get 503; default 1024
@@ -275,7 +280,17 @@ public record ApiConfig(
         Kubernetes kubernetes = new Kubernetes(
                 settings.text("kubernetes.cluster", null),
                 settings.text("kubernetes.namespace", null),
-                settings.text("kubernetes.kubeconfig", null));
+                settings.text("kubernetes.kubeconfig", null),
+                settings.text("kubernetes.server", null));
+        checkPattern(
+                settings,
+                "kubernetes.server",
+                kubernetes.server(),
+                "https?://[^\\s/]+/?",
+                "a URL such as http://127.0.0.1:8001");
+        if (kubernetes.server() != null && kubernetes.kubeconfig() != null) {
+            settings.addProblem("kubernetes.server and kubernetes.kubeconfig both name the Kubernetes API: remove one");
+        }
         if (kubernetes.cluster() == null) {
             settings.addProblem("kubernetes.cluster is missing: it must be the name of a StorageCluster");
         } else {

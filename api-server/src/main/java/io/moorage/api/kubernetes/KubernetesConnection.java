@@ -29,9 +29,16 @@ public record KubernetesConnection(KubernetesClient client, String namespace, St
 
     /** @throws ConfigException if the namespace is neither configured nor known from the environment */
     public static KubernetesConnection open(ApiConfig.Kubernetes config) throws ConfigException {
-        Config settings = config.kubeconfig() == null
-                ? Config.autoConfigure(null)
-                : Config.fromKubeconfig(new File(config.kubeconfig()));
+        Config settings;
+        if (config.server() != null) {
+            // Not configured from the environment, whose credentials are for another server.
+            settings = Config.empty();
+            settings.setMasterUrl(config.server().endsWith("/") ? config.server() : config.server() + "/");
+        } else if (config.kubeconfig() != null) {
+            settings = Config.fromKubeconfig(new File(config.kubeconfig()));
+        } else {
+            settings = Config.autoConfigure(null);
+        }
         settings.setRequestTimeout(REQUEST_TIMEOUT_MS);
         settings.setConnectionTimeout(CONNECTION_TIMEOUT_MS);
         settings.setRequestRetryBackoffLimit(RETRIES);

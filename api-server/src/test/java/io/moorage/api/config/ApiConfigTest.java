@@ -3,6 +3,7 @@ package io.moorage.api.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.moorage.api.kubernetes.KubernetesConnection;
 import io.moorage.protocol.config.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,12 +39,24 @@ class ApiConfigTest {
                 "{kubernetes: {cluster: c}}                          | server.host '0.0.0.0' lets other machines connect",
                 "{server: {host: localhost}, s3: {host: 10.0.0.1}}   | s3.host '10.0.0.1' lets other machines connect",
                 "{server: {host: '::1'}}                             | metrics.host '0.0.0.0' lets other machines connect",
+                "{kubernetes: {cluster: c, server: 'ftp://x'}}       | kubernetes.server 'ftp://x' must be a URL",
+                "{kubernetes: {server: 'http://x', kubeconfig: /k}}  | remove one",
                 "{kubernetes: {cluster: c, token: x}}                | key 'kubernetes.token' is not known"
             })
     void namesKeyAndValueThatAreInvalid(String yaml, String message) {
         assertThatThrownBy(() -> load(yaml, Map.of()))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(message);
+    }
+
+    @Test
+    void aKubernetesApiWithoutCredentialsIsNamedByItsUrl() throws Exception {
+        ApiConfig config = load("{kubernetes: {cluster: c, namespace: n, server: 'http://127.0.0.1:34500'}}", LOCAL);
+        // The client connects only at its first request.
+        try (var client = KubernetesConnection.open(config.kubernetes()).client()) {
+            assertThat(client.getMasterUrl()).hasToString("http://127.0.0.1:34500/");
+            assertThat(client.getConfiguration().getAutoOAuthToken()).isNull();
+        }
     }
 
     @Test
