@@ -218,13 +218,16 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: Deprecated. moorage.io/v1beta1 has the same fields and describes them.
+        description: "A read-only copy of a Volume at one moment, or of each Volume of a StorageCluster. Creating it is instant, and it takes no space until the Volume changes."
         properties:
           spec:
+            description: Desired state. Must have exactly one of volumeRef and clusterRef.
             properties:
               clusterRef:
+                description: "StorageCluster of whose Volumes to take the snapshot, one after the other. It covers the Volumes that exist when it becomes Ready. Cannot be changed."
                 properties:
                   name:
+                    description: Name of the resource. It is in the same namespace.
                     maxLength: 253
                     minLength: 1
                     pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
@@ -236,14 +239,17 @@ spec:
                 - message: "cannot be changed: make a new Snapshot"
                   rule: self == oldSelf
               expireAfter:
+                description: "Time after which the Snapshot is deleted. If omitted, it is kept until it is deleted by hand. Must be a duration from 1m to 87600h, such as 720h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
                 - message: "must be a duration from 1m to 87600h, such as 720h"
                   rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('87600h')"
               volumeRef:
+                description: Volume of which to take the snapshot. Cannot be changed.
                 properties:
                   name:
+                    description: Name of the resource. It is in the same namespace.
                     maxLength: 253
                     minLength: 1
                     pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
@@ -261,30 +267,39 @@ spec:
             - message: "cannot change between volumeRef and clusterRef: make a new Snapshot"
               rule: has(self.clusterRef) == has(oldSelf.clusterRef)
           status:
+            description: "Observed state, written by the operator."
             properties:
               cluster:
+                description: Name of the StorageCluster that stores the snapshot.
                 type: string
               conditions:
+                description: "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec)."
                 items:
                   properties:
                     lastTransitionTime:
+                      description: When the status of the condition last changed.
                       format: date-time
                       type: string
                     message:
+                      description: "Why the condition has its status: a sentence, for people."
                       maxLength: 32768
                       type: string
                     observedGeneration:
+                      description: metadata.generation of the spec to which the condition refers.
                       type: integer
                     reason:
+                      description: "Why the condition has its status: one word, for programs."
                       pattern: "^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$"
                       type: string
                     status:
+                      description: "True, False or Unknown."
                       enum:
                       - "True"
                       - "False"
                       - Unknown
                       type: string
                     type:
+                      description: "Ready, Progressing or Degraded."
                       type: string
                   required:
                   - lastTransitionTime
@@ -298,25 +313,37 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               creationTime:
+                description: "When the snapshot was taken; with spec.clusterRef, that of the first Volume."
                 format: date-time
                 type: string
               entries:
+                description: "Number of files, objects, keys and directories in the snapshot."
                 type: integer
               expirationTime:
+                description: When the Snapshot will be deleted. Absent if it does not expire.
                 format: date-time
                 type: string
               group:
+                description: "Id of the Raft group that holds the snapshot, a UUID."
                 type: string
               observedGeneration:
+                description: metadata.generation of the spec that the operator processed last.
                 type: integer
               readyToUse:
+                description: Whether the snapshot exists and can be read.
                 type: boolean
               restoreSize:
+                anyOf:
+                - type: integer
+                - type: string
+                description: Sum of the sizes of all entries in the snapshot.
                 pattern: "^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?[0-9]+))?$"
                 x-kubernetes-int-or-string: true
               version:
+                description: "Version of the volume in the snapshot: the position in the Raft log at which it was taken. Absent with spec.clusterRef, as are group and volumeId."
                 type: integer
               volumeId:
+                description: Id of the volume in that group.
                 type: integer
             type: object
         required:

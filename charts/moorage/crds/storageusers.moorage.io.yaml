@@ -279,13 +279,16 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: Deprecated. moorage.io/v1beta1 has the same fields and describes them.
+        description: An account with access keys and permissions for the volumes of a StorageCluster. The operator writes the keys to a Secret.
         properties:
           spec:
+            description: Desired state.
             properties:
               clusterRef:
+                description: StorageCluster that the user may access. Cannot be changed.
                 properties:
                   name:
+                    description: Name of the resource. It is in the same namespace.
                     maxLength: 253
                     minLength: 1
                     pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
@@ -297,6 +300,7 @@ spec:
                 - message: "cannot be changed: make a StorageUser for the other cluster"
                   rule: self == oldSelf
               clusterRole:
+                description: "Permissions for the cluster as a whole. Admin: everything, including all data and users. Operator: nodes, groups, volumes and configuration, but neither data nor users. Viewer: read the state of the cluster. Metrics: read metrics. If omitted, none."
                 enum:
                 - Admin
                 - Metrics
@@ -304,18 +308,22 @@ spec:
                 - Viewer
                 type: string
               grants:
+                description: "Permissions of the user. If omitted, the user has none. At most 64 items."
                 items:
                   properties:
                     access:
+                      description: "ReadOnly: read and list. ReadWrite: also write and delete. Admin: also create and delete the Volume, and change its settings."
                       enum:
                       - Admin
                       - ReadOnly
                       - ReadWrite
                       type: string
                     prefix:
+                      description: "Restricts the grant to a part of the volume. photos covers the key photos and all keys below photos/. photos/ covers only the keys below photos/. photos* covers all keys that begin with photos. If omitted, the grant covers all keys."
                       maxLength: 1024
                       type: string
                     volume:
+                      description: "Name of a Volume of the cluster. photo-* covers all Volumes whose names begin with photo-, also future ones, and * covers all."
                       maxLength: 63
                       minLength: 1
                       pattern: "^([a-z0-9][-.a-z0-9]*)?[*]?$"
@@ -328,30 +336,36 @@ spec:
                 type: array
               rotationGrace:
                 default: 24h
+                description: "How long the former access keys still work after a rotation. To rotate the keys, set the annotation moorage.io/rotate to a new value. Defaults to 24h. Must be a duration from 0s to 720h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
                 - message: "must be a duration from 0s to 720h, such as 24h"
                   rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('0s') && duration(self) <= duration('720h')"
               secretName:
+                description: "Name of the Secret into which the operator writes accessKeyId, secretAccessKey, endpoint and ca.crt. If omitted, the name of the StorageUser. Cannot be changed."
                 maxLength: 253
                 minLength: 1
                 pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
                 type: string
               subjects:
+                description: "ServiceAccounts of Kubernetes, and users and groups of the issuers in spec.api.oidc of the StorageCluster, whose tokens sign in as this user. Tokens of ServiceAccounts need the audience moorage. At most 64 items."
                 items:
                   properties:
                     kind:
+                      description: "ServiceAccount: of this Kubernetes cluster. User: the name that a token of an OIDC issuer has in the claim usernameClaim. Group: an entry of the claim groupsClaim."
                       enum:
                       - Group
                       - ServiceAccount
                       - User
                       type: string
                     name:
+                      description: "Name of the ServiceAccount, user or group."
                       maxLength: 253
                       minLength: 1
                       type: string
                     namespace:
+                      description: "Namespace of the ServiceAccount. If omitted, the namespace of the StorageUser. Must be left out unless kind is ServiceAccount."
                       maxLength: 63
                       minLength: 1
                       pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
@@ -368,6 +382,7 @@ spec:
                 type: array
               suspended:
                 default: false
+                description: "If true, all requests of the user are rejected. The access keys are kept. Defaults to false."
                 type: boolean
             required:
             - clusterRef
@@ -378,30 +393,39 @@ spec:
               reason: FieldValueForbidden
               rule: has(self.secretName) == has(oldSelf.secretName) && (!has(self.secretName) || self.secretName == oldSelf.secretName)
           status:
+            description: "Observed state, written by the operator."
             properties:
               accessKeyId:
+                description: Id of the access key in the Secret.
                 type: string
               conditions:
+                description: "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec)."
                 items:
                   properties:
                     lastTransitionTime:
+                      description: When the status of the condition last changed.
                       format: date-time
                       type: string
                     message:
+                      description: "Why the condition has its status: a sentence, for people."
                       maxLength: 32768
                       type: string
                     observedGeneration:
+                      description: metadata.generation of the spec to which the condition refers.
                       type: integer
                     reason:
+                      description: "Why the condition has its status: one word, for programs."
                       pattern: "^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$"
                       type: string
                     status:
+                      description: "True, False or Unknown."
                       enum:
                       - "True"
                       - "False"
                       - Unknown
                       type: string
                     type:
+                      description: "Ready, Progressing or Degraded."
                       type: string
                   required:
                   - lastTransitionTime
@@ -415,20 +439,27 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               formerAccessKeyId:
+                description: Id of the former access key. Absent when it no longer works.
                 type: string
               formerExpirationTime:
+                description: When the former access keys stop working.
                 format: date-time
                 type: string
               observedGeneration:
+                description: metadata.generation of the spec that the operator processed last.
                 type: integer
               rotation:
+                description: Value of the annotation moorage.io/rotate for which the keys were created.
                 type: string
               rotationTime:
+                description: When the access keys were created.
                 format: date-time
                 type: string
               secretRef:
+                description: Secret with the access keys.
                 properties:
                   name:
+                    description: Name of the resource. It is in the same namespace.
                     maxLength: 253
                     minLength: 1
                     pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"

@@ -48,6 +48,18 @@ class PublishedDefinitionsTest {
         }
     }
 
+    /** Kubernetes moves what all versions share to the top of the definition, where selectable fields need a schema. */
+    @ParameterizedTest
+    @MethodSource("names")
+    void versionsWithSelectableFieldsHaveEqualSchemas(String name) throws IOException {
+        JsonNode versions = definition(name).at("/spec/versions");
+        JsonNode current = versions.get(0);
+        for (JsonNode version : versions) {
+            boolean isEqual = version.get("schema").equals(current.get("schema"));
+            assertThat(isEqual || !version.has("selectableFields")).isTrue();
+        }
+    }
+
     @Test
     void everyVersionOfAClusterReportsItsExternalEndpointAndLogicalBytes() throws IOException {
         assertThat(definition("storageclusters.moorage.io").at("/spec/versions"))

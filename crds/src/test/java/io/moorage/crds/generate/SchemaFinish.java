@@ -96,6 +96,10 @@ final class SchemaFinish implements CRDPostProcessor {
                 .withDeprecationWarning("moorage.io/v1alpha1 is deprecated; change apiVersion to moorage.io/"
                         + current.getName() + ", which has the same fields")
                 .build();
+        if (!former.getSelectableFields().isEmpty()) {
+            // Kubernetes refuses versions with the same selectable fields unless their schemas are equal too.
+            return former;
+        }
         JSONSchemaProps root = former.getSchema().getOpenAPIV3Schema();
         abridge(root);
         root.setDescription("Deprecated. moorage.io/" + current.getName() + " has the same fields and describes them.");
