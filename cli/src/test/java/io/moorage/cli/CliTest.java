@@ -512,12 +512,12 @@ class CliTest {
     @Test
     void nodesAreAddedAndRemoved() {
         answer = "{\"name\":\"c-node-3\",\"maintenance\":\"none\"}";
-        assertThat(moorage("node", "add")).isZero();
+        assertThat(moorage("node", "add", "--no-wait")).isZero();
         assertThat(text(err)).contains("c-node-3 is being added");
         answer = "{\"name\":\"c-node-3\",\"maintenance\":\"draining\"}";
-        assertThat(moorage("node", "add", "--count", "3")).isZero();
+        assertThat(moorage("node", "add", "--count", "3", "--no-wait")).isZero();
         assertThat(text(err)).contains("c-node-3 and those after it are being drained and removed");
-        assertThat(moorage("node", "rm", "c-node-3")).isZero();
+        assertThat(moorage("node", "rm", "c-node-3", "--no-wait")).isZero();
         assertThat(requests)
                 .containsExactly("POST /storage/nodes", "POST /storage/nodes", "DELETE /storage/nodes/c-node-3");
     }

@@ -93,6 +93,20 @@ class VolumeChangesTest {
         assertThat(requests).hasSize(3);
     }
 
+    @Test
+    void nodeCommandsWaitForTheOperator() {
+        String draining = "202 {'name':'c-node-3','maintenance':'draining'}";
+        assertThat(moorage("node drain c-node-3", draining, "200 {'maintenance':'drained'}"))
+                .isZero();
+        assertThat(requests).hasSize(2);
+        assertThat(moorage("node rm c-node-3", draining, "404 {'code':'not-found'}"))
+                .isZero();
+        assertThat(requests).hasSize(2);
+        assertThat(moorage("node add", "202 {'name':'c-node-3','maintenance':'none'}", "200 {'state':'Ready'}"))
+                .isZero();
+        assertThat(requests).hasSize(2);
+    }
+
     private static String encryption(int status, int generation, String reason) {
         return status + " {'name':'v','encryption':{'keySecret':'k','keyGeneration':" + generation + ",'ready':"
                 + reason.equals("Encrypted") + ",'reason':'" + reason + "','message':'about " + reason + "'}}";

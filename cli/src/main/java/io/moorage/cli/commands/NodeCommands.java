@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -147,8 +148,12 @@ public final class NodeCommands extends CliCommand.Group {
             String node = session.nodeName(name);
             JsonNode answer = session.client()
                     .send(ApiRequest.of("POST", "/storage/nodes/" + PercentCoding.encodePath(node) + "/" + operation));
-            session.printAnswer(answer, node + " " + done);
+            finish(node, answer);
             return ExitCode.DONE;
+        }
+
+        void finish(String node, JsonNode answer) throws IOException {
+            session.printAnswer(answer, node + " " + done);
         }
     }
 
@@ -170,17 +175,32 @@ public final class NodeCommands extends CliCommand.Group {
 
     @Command(
             name = "drain",
-            description = "Moves all replicas of a storage node to other nodes. `moorage status` shows the progress.")
+            description = "Moves all replicas of a storage node to other nodes, and waits until it has none.")
     static final class Drain extends Operation {
+        @Mixin
+        private WaitOption wait;
+
         Drain() {
             super("drain", "is being drained; see `moorage status`");
         }
+
+        @Override
+        void finish(String node, JsonNode answer) throws IOException {
+            if (wait.isWanted()) {
+                session.printAnswer(new NodeWait(session, node).untilDrained(answer), node + " is drained");
+            } else {
+                super.finish(node, answer);
+            }
+        }
     }
 
-    @Command(name = "add", description = "Adds a storage node. `moorage status` shows when it is ready.")
+    @Command(name = "add", description = "Adds a storage node, and waits until it is ready.")
     static final class Add extends CliCommand {
         @Option(names = "--count", paramLabel = "N", description = "number of storage nodes that there will be")
         private Integer count;
+
+        @Mixin
+        private WaitOption wait;
 
         @Override
         protected ExitCode run() throws IOException {
@@ -188,28 +208,41 @@ public final class NodeCommands extends CliCommand.Group {
                     .send(ApiRequest.of("POST", "/storage/nodes")
                             .json(count == null ? Map.of() : Map.of("count", count)));
             String last = answer.path("name").asText();
-            session.printAnswer(
-                    answer,
-                    answer.path("maintenance").asText().equals("none")
-                            ? last + " is being added; see `moorage status`"
-                            : last + " and those after it are being drained and removed; see `moorage status`");
+            boolean shrinks = answer.path("maintenance").asText().startsWith("drain");
+            if (!wait.isWanted()) {
+                session.printAnswer(
+                        answer,
+                        last + (shrinks ? " and those after it are being drained and removed" : " is being added")
+                                + "; see `moorage status`");
+            } else if (shrinks) {
+                new NodeWait(session, last).untilRemoved(answer);
+                session.printAnswer(answer, last + " and those after it are removed");
+            } else {
+                session.printAnswer(new NodeWait(session, last).untilReady(answer), last + " is ready");
+            }
             return ExitCode.DONE;
         }
     }
 
-    @Command(
-            name = "rm",
-            description = "Drains the last storage node and removes it. `moorage status` shows the progress.")
+    @Command(name = "rm", description = "Drains the last storage node, and waits until it is removed.")
     static final class Remove extends CliCommand {
         @Parameters(paramLabel = "NODE", description = "name of the last storage node, such as node-3")
         private String name;
+
+        @Mixin
+        private WaitOption wait;
 
         @Override
         protected ExitCode run() throws IOException {
             String node = session.nodeName(name);
             JsonNode answer =
                     session.client().send(ApiRequest.of("DELETE", "/storage/nodes/" + PercentCoding.encodePath(node)));
-            session.printAnswer(answer, node + " is being drained, then removed; see `moorage status`");
+            if (wait.isWanted()) {
+                new NodeWait(session, node).untilRemoved(answer);
+            }
+            session.printAnswer(
+                    answer,
+                    node + (wait.isWanted() ? " is removed" : " is being drained, then removed; see `moorage status`"));
             return ExitCode.DONE;
         }
     }

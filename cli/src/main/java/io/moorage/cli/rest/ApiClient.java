@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -157,11 +158,11 @@ public final class ApiClient {
             } catch (SSLHandshakeException e) {
                 throw Failure.of(
                         ExitCode.UNAVAILABLE,
-                        "the certificate of " + base() + " is not trusted: " + e.getMessage()
+                        "the certificate of " + base() + " is not trusted: " + Reasons.of(e)
                                 + "; name its CA with MOORAGE_CA_FILE",
                         e);
             } catch (IOException e) {
-                String reason = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
+                String reason = Reasons.of(e);
                 failure = Failure.of(ExitCode.UNAVAILABLE, "the connection to " + base() + " broke: " + reason, e);
                 ambiguous = true;
             }

@@ -15,6 +15,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.GroupIds;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
@@ -259,7 +260,7 @@ public final class KeyTasks {
             events.warning(
                     cluster,
                     "CannotDeleteData",
-                    "locked group " + home.id() + " stays until its cold objects can be deleted: " + e.getMessage());
+                    "locked group " + home.id() + " stays until its cold objects can be deleted: " + Reasons.of(e));
             return;
         }
         GroupIds ids = GroupIds.recovered(cluster, snapshot.successors());

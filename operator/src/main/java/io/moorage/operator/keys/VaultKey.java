@@ -10,6 +10,7 @@ import io.moorage.operator.keys.WrappingKey.Cause;
 import io.moorage.operator.keys.WrappingKey.UnusableKeyException;
 import io.moorage.operator.keys.WrappingKey.Unwrapped;
 import io.moorage.protocol.DataKey;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.CaCertificates;
 import java.io.IOException;
 import java.io.InputStream;
@@ -195,7 +196,7 @@ final class VaultKey implements WrappingKey {
             throw failure(Cause.UNKNOWN, "the answer is not JSON; check the address");
         } catch (IOException | GeneralSecurityException e) {
             throw failure(
-                    Cause.UNKNOWN, "cannot connect (" + e.getMessage() + "); check Vault, the address and caSecretRef");
+                    Cause.UNKNOWN, "cannot connect (" + Reasons.of(e) + "); check Vault, the address and caSecretRef");
         }
     }
 
