@@ -6,7 +6,8 @@ info:
     Files, keys and changes of volumes, and the administration of the cluster. Every response has an X-Request-Id. Requests may set
     the consistency of reads (X-Consistency: strong, quorum or eventual) and a deadline (X-Deadline-Ms: 1 to 60000). Errors are
     problem documents (RFC 9457). Every request needs credentials (401) and the rights of its user (403), except the two health
-    probes. A user who may not see something gets the same answer whether it exists or not.
+    probes. A user who may not see something gets the same answer whether it exists or not. In requests, a number whose name
+    ends with its unit may also be a text with a unit ("10GB", "7d"), and a quota may be a size alone.
   license: {name: Apache-2.0, identifier: Apache-2.0}
 security: [{accessKey: []}, {token: []}, {signature: []}]
 paths:
@@ -497,10 +498,10 @@ components:
   parameters:
     volume: {name: volume, in: path, required: true, schema: {type: string, maxLength: 63, pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$'}}
     path: {name: path, in: path, required: true, description: 'Percent-encoded key, 1 to 1024 bytes of UTF-8; "/" is not encoded', schema: {type: string}}
-    wait: {name: wait, in: query, description: 'How long to wait for the effect: 0s to 60s', schema: {type: string, pattern: '^[0-9]{1,6}(ms|s|m)$', default: 10s}}
+    wait: {name: wait, in: query, description: 'How long to wait for the effect: 0s to 60s', schema: {type: string, default: 10s}}
     idempotencyKey: {name: Idempotency-Key, in: header, description: 'A repeated request with the same key and body takes effect once', schema: {type: string, pattern: '^[!-~]{1,255}$'}}
     snapshot: {name: snapshot, in: query, description: Read or copy from this snapshot, schema: {type: string}}
-    at: {name: at, in: query, description: 'Read or copy from this moment of the history window: 2026-12-17T10:00Z, -15m', schema: {type: string}}
+    at: {name: at, in: query, description: 'Read or copy from this moment of the history window: 2026-12-17T10:00Z, -15m, 2026-12-17 (UTC unless it has a zone)', schema: {type: string}}
     asOf: {name: asOf, in: query, description: Read or copy from the state of this version; a snapshot or the history window must retain it, schema: {type: string}}
     index: {name: index, in: path, required: true, schema: {type: integer}}
     name: {name: name, in: path, required: true, schema: {type: string, pattern: '^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$'}}

@@ -9,6 +9,7 @@ import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -69,6 +70,21 @@ class TlsIdentityTest {
         assertRefused("localhost", Set.of(PeerRole.API), "is for the cluster other.default");
         server = ca.issue(directory, PeerRole.METRICS);
         assertRefused("localhost", Set.of(PeerRole.API), "has the role METRICS");
+    }
+
+    @Test
+    void filesMayBeSavedByWindowsEditors() throws Exception {
+        for (String name : Set.of("tls.crt", "tls.key", "ca.crt")) {
+            for (Path file : Set.of(server.resolve(name), client.resolve(name))) {
+                String text = "\uFEFF" + Files.readString(file).replace("\n", " \r\n");
+                Files.writeString(
+                        file, text, file.startsWith(server) ? StandardCharsets.UTF_16LE : StandardCharsets.UTF_8);
+            }
+        }
+        assertThat(connect("localhost", Set.of(PeerRole.API))
+                        .getSubjectX500Principal()
+                        .getName())
+                .isEqualTo("CN=node");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.moorage.api.cluster;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import io.moorage.api.history.StateSelector;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.Problem;
@@ -15,6 +16,8 @@ import io.moorage.client.control.ControlPlane.VolumeRequest;
 import io.moorage.client.control.ControlPlane.VolumeUpdate;
 import io.moorage.client.control.ManagedVolume;
 import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.NumberText;
+import io.moorage.protocol.config.WholeNumbers;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
@@ -25,6 +28,7 @@ import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeUsage;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -48,7 +52,26 @@ public final class VolumesApi {
     private static final long MIN_CHANGE_BYTES = 1024;
     private static final Duration MAX_HISTORY_WINDOW = Duration.ofDays(365);
 
-    record QuotaBody(Long bytes, Long entries) {}
+    record QuotaBody(Long bytes, Long entries) {
+        @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
+        QuotaBody {}
+
+        /** A size alone is the quota of bytes. */
+        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+        static QuotaBody ofSize(String size) {
+            return new QuotaBody(WholeNumbers.parse("bytes", size, 0, Long.MAX_VALUE), null);
+        }
+
+        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+        static QuotaBody ofBytes(long bytes) {
+            return new QuotaBody(bytes, null);
+        }
+
+        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+        static QuotaBody ofBytes(double bytes) {
+            return ofBytes(NumberText.whole(BigDecimal.valueOf(bytes), Double.toString(bytes), 0, Long.MAX_VALUE));
+        }
+    }
 
     record CreateBody(
             String name,

@@ -17,7 +17,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -253,7 +252,7 @@ public final class HttpExchange {
             return Optional.empty();
         }
         try {
-            Duration wait = DurationText.parse(value, ChronoUnit.SECONDS);
+            Duration wait = DurationText.parse(value);
             if (wait.compareTo(MAX_WAIT) <= 0) {
                 return Optional.of(wait);
             }

@@ -67,7 +67,7 @@ final class CloneCommand extends CliCommand {
     }
 
     private Map<String, String> cloneFrom() {
-        RemotePath from = RemotePath.parseVolumeOrPath(source);
+        RemotePath from = RemotePath.parseVolumeOrPath(source, session);
         if (!from.isVolume()) {
             throw Failure.usage(
                     "'" + source + "' names a path, and only whole volumes can be cloned; leave the path out");

@@ -46,7 +46,7 @@ public final class GetCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException {
-        RemotePath from = RemotePath.parseSource(source);
+        RemotePath from = RemotePath.parseSource(source, session);
         options.check();
         ApiClient api = session.client();
         if (target.equals("-")) {
@@ -90,7 +90,7 @@ public final class GetCommand extends CliCommand {
         protected ExitCode run() throws IOException {
             Download download = new Download(session.client(), new Progress(session.console(), "cat", false), true);
             for (String source : sources) {
-                RemotePath path = RemotePath.parseSource(source);
+                RemotePath path = RemotePath.parseSource(source, session);
                 download.toStream(path, download.find(path), session.console().bytes());
             }
             return ExitCode.DONE;

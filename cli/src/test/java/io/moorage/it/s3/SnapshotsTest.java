@@ -29,6 +29,8 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -108,6 +110,50 @@ class SnapshotsTest {
         assertThat(moorage(3, "cat $V@s:docs/a")).contains("has no snapshot 's'");
         moorage(0, "snapshot restore $V@undo");
         assertThat(get("docs/a")).isEqualTo("new");
+    }
+
+    @Test
+    void inputIsReadAsPeopleTypeIt() throws Exception {
+        AccessKey admin = TestUsers.ADMIN;
+        assertThat(rest(admin, "PATCH", "", "\uFEFF{\"quota\": \"10GB\", \"historyWindowSeconds\": \"1w\"}\r\n"))
+                .contains("\"bytes\":10000000000", "\"historyWindowSeconds\":604800");
+        assertThat(rest(admin, "PATCH", "", "{\"quota\": {\"bytes\": \"1.5Gi\"}}"))
+                .contains("\"bytes\":1610612736");
+        assertThat(rest(admin, "PATCH", "", "{\"quota\": 2000000}")).contains("\"bytes\":2000000");
+        assertThat(rest(admin, "PATCH", "", "{\"quota\": 1.5}"))
+                .startsWith("400")
+                .contains("not a whole number");
+        assertThat(rest(admin, "PATCH", "", "{\"quota\": \"1,500\"}"))
+                .startsWith("400")
+                .contains("'quota'", "ambiguous");
+        assertThat(rest(admin, "PATCH", "", "{\"quota\": {\"entries\": 3.7}}"))
+                .startsWith("400")
+                .contains("quota.entries");
+
+        Instant moment = Instant.now();
+        await().until(() -> System.currentTimeMillis() > moment.toEpochMilli());
+        put("docs/a", "newest");
+        String inUtc = LocalDateTime.ofInstant(moment, ZoneOffset.UTC).toString();
+        assertThat(rest(admin, "GET", "/files/docs/a?at=" + inUtc)).isEqualTo("200 new");
+        assertThat(rest(
+                        admin,
+                        "GET",
+                        "/files/docs/a?at=" + LocalDateTime.parse(inUtc).plusHours(1) + "+0100"))
+                .isEqualTo("200 new");
+
+        assertThat(moorage(3, "cat $V@2020-01-02:docs/a"))
+                .contains("taking 2020-01-02 as 2020-01-02 00:00:00", "its history begins at");
+        assertThat(rest(admin, "GET", "/difference?from=2020-01-02")).contains("its history begins at");
+        moorage(0, "snapshot create $V@2020-01-02");
+        assertThat(moorage(0, "cat $V@2020-01-02:docs/a")).isEqualTo("newest");
+        assertThat(moorage(0, "diff $V@2020-01-02")).isEmpty();
+
+        String policy =
+                "{'Statement':{'Effect':'Deny','Principal':'*','Action':'s3:PutObject','Resource':'arn:aws:s3:::%s/x'}}"
+                        .formatted(volume)
+                        .replace('\'', '"');
+        s3.putBucketPolicy(b -> b.bucket(volume).policy("\uFEFF" + policy));
+        assertThat(s3.getBucketPolicy(b -> b.bucket(volume)).policy()).isEqualTo(policy);
     }
 
     @Test

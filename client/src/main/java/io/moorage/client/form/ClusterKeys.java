@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentForm;
@@ -57,7 +58,8 @@ public final class ClusterKeys {
             if (Files.size(file) > MAX_FILE_BYTES) {
                 throw new IllegalArgumentException(name + " is longer than " + MAX_FILE_BYTES + " bytes");
             }
-            return parse(Files.readAllLines(file), name);
+            return parse(
+                    UserText.decodeLeniently(UserText.readBytes(file)).lines().toList(), name);
         } catch (IOException e) {
             throw new IllegalArgumentException(name + " cannot be read: " + Reasons.of(e), e);
         }
@@ -69,7 +71,7 @@ public final class ClusterKeys {
         int number = 0;
         for (String line : lines) {
             number++;
-            if (line.isBlank() || line.startsWith("#")) {
+            if (line.isBlank() || line.strip().startsWith("#")) {
                 continue;
             }
             String[] fields = line.trim().split("\\s+");

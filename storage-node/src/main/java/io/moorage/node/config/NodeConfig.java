@@ -165,7 +165,7 @@ public record NodeConfig(
     }
 
     private static Tls tls(ConfigSource settings) {
-        String directory = settings.text("tls.directory", "");
+        String directory = settings.path("tls.directory", "");
         if (!directory.isEmpty()) {
             return new Tls(Path.of(directory).toAbsolutePath().normalize());
         }
@@ -187,7 +187,7 @@ public record NodeConfig(
     }
 
     private static Path directory(ConfigSource settings) {
-        String directory = settings.text("storage.directory", "");
+        String directory = settings.path("storage.directory", "");
         if (directory.isEmpty()) {
             settings.addProblem(
                     "storage.directory is missing: set it in the file, or MOORAGE_STORAGE_DIRECTORY (or STORAGE_ROOT)");

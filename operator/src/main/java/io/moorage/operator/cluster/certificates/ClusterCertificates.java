@@ -30,6 +30,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.Names;
+import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
@@ -210,7 +211,8 @@ public final class ClusterCertificates implements AutoCloseable {
         if (secret.getData() != null) {
             secret.getData().forEach((name, data) -> {
                 try {
-                    entries.put(name, new String(Base64.getDecoder().decode(data), StandardCharsets.UTF_8));
+                    entries.put(
+                            name, UserText.decodeLeniently(Base64.getDecoder().decode(data)));
                 } catch (IllegalArgumentException e) {
                     entries.put(name, "");
                 }
