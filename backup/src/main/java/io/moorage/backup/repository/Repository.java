@@ -6,6 +6,7 @@ import com.google.common.cache.CacheBuilder;
 import io.moorage.backup.repository.PackWriter.IndexFile;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -87,7 +88,7 @@ public final class Repository implements Closeable {
      * @throws RepositoryException if there is none, it has another password, or its version forbids this access
      */
     public static Repository open(TargetLocation location, String password, Access access) throws IOException {
-        return open(location.open(), password, access);
+        return new SavedPassword(password.getBytes(StandardCharsets.UTF_8)).open(location, access);
     }
 
     static Repository open(Target target, String password, Access access) throws IOException {

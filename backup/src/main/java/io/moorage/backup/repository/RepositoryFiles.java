@@ -70,8 +70,9 @@ record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
         // The config is damaged, or the password is wrong.
         return new RepositoryFiles(
                 target,
-                fallback.orElseThrow(() -> new RepositoryException("the key does not open the repository in " + target
-                        + ": use the one with which it was created")));
+                fallback.orElseThrow(
+                        () -> new SavedPassword.WrongPasswordException("the key does not open the repository in "
+                                + target + ": use the one with which it was created")));
     }
 
     private RepositoryFiles withVersionOf(Optional<byte[]> config) throws IOException {
