@@ -205,12 +205,12 @@ public record ApiConfig(
                         settings.text("server.host", null),
                         number(settings, "server.port", 0, 65535),
                         number(settings, "server.shutdown-seconds", -1, Integer.MAX_VALUE),
-                        settings.text("server.tls-directory", null),
+                        settings.path("server.tls-directory", null),
                         networks(settings, "server.trusted-proxies")),
                 new Administration(number(settings, "administration.port", 0, 65535)),
                 new Metrics(settings.text("metrics.host", null), number(settings, "metrics.port", -1, 65535)),
                 new Health(settings.text("health.host", null), number(settings, "health.port", -1, 65535)),
-                new Tls(settings.text("tls.directory", null)),
+                new Tls(settings.path("tls.directory", null)),
                 kubernetes(settings),
                 new Limits(
                         number(settings, "limits.concurrent-requests", 0, 100_000),
@@ -218,9 +218,9 @@ public record ApiConfig(
                         number(settings, "limits.min-bytes-per-second", -1, Integer.MAX_VALUE),
                         number(settings, "limits.idle-seconds", -1, Integer.MAX_VALUE)),
                 new Log(settings.text("log.level", null), settings.flag("log.access", false)),
-                new Audit(settings.text("audit.file", null), settings.flag("audit.reads", false)),
+                new Audit(settings.path("audit.file", null), settings.flag("audit.reads", false)),
                 s3(settings),
-                new Sessions(settings.text("sessions.keys-file", null)),
+                new Sessions(settings.path("sessions.keys-file", null)),
                 new Webhooks(networks(settings, "webhooks.allow")),
                 new Keys(settings.text("kv.default-volume", null)));
         if (!Log.LEVELS.contains(config.log().level())) {
@@ -280,7 +280,7 @@ public record ApiConfig(
         Kubernetes kubernetes = new Kubernetes(
                 settings.text("kubernetes.cluster", null),
                 settings.text("kubernetes.namespace", null),
-                settings.text("kubernetes.kubeconfig", null),
+                settings.path("kubernetes.kubeconfig", null),
                 settings.text("kubernetes.server", null));
         checkPattern(
                 settings,
@@ -308,7 +308,7 @@ public record ApiConfig(
                 settings.text("s3.region", null),
                 settings.list("s3.domains"),
                 number(settings, "s3.day-seconds", 0, 86_400),
-                settings.text("s3.encryption-keys-file", null));
+                settings.path("s3.encryption-keys-file", null));
         checkPattern(
                 settings, "s3.region", s3.region(), "[a-z0-9-]{1,63}", "letters, digits and dashes, such as us-east-1");
         for (String domain : s3.domains()) {
