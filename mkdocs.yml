@@ -36,6 +36,7 @@ nav:
       - how-to/back-up-and-restore.md
       - how-to/replicate-to-a-second-site.md
       - how-to/move-cold-data-to-an-object-store.md
+      - how-to/use-workload-identity.md
       - how-to/sign-in.md
       - how-to/handle-failures.md
       - how-to/manage-disk-space.md

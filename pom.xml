@@ -42,6 +42,7 @@
     <azure-blob.version>12.35.0</azure-blob.version>
     <!-- One that is built with the same minor version of azure-core. -->
     <azure-http.version>1.1.4</azure-http.version>
+    <azure-identity.version>1.18.4</azure-identity.version>
     <google-api-client.version>2.9.2</google-api-client.version>
     <google-auth.version>1.57.0</google-auth.version>
     <google-storage.version>v1-rev20260524-2.0.0</google-storage.version>
@@ -369,6 +370,11 @@
         <groupId>com.azure</groupId>
         <artifactId>azure-core-http-jdk-httpclient</artifactId>
         <version>${azure-http.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.azure</groupId>
+        <artifactId>azure-identity</artifactId>
+        <version>${azure-identity.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.apis</groupId>

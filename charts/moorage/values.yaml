@@ -51,6 +51,13 @@ serviceAccount:
   name: ""
   annotations: {}
 
+workloadIdentity:
+  # Where the resources of a namespace may use the operator's cloud identity instead of a Secret. serviceAccount.annotations and
+  # operator.podLabels give it that identity. While the list is empty, every namespace may use it for gs://, and none for others.
+  # - {namespace: photos, url: "s3://backups/photos"}
+  # - {namespace: films, url: "azblob://backups/films", endpoint: "https://ACCOUNT.blob.core.windows.net"}
+  grants: []
+
 rbac:
   # If false, an administrator has to create the roles, the admission policy and their bindings that
   # `helm template --set rbac.create=true` shows.

@@ -59,3 +59,6 @@ ingress:
   tlsSecret: files-tls
   annotations:
     nginx.ingress.kubernetes.io/proxy-body-size: "0"
+workloadIdentity:
+  grants:
+    - {namespace: photos, url: "azblob://backups/photos", endpoint: "https://account.blob.core.windows.net"}

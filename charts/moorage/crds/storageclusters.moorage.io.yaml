@@ -2840,6 +2840,12 @@ spec:
                         - NodePort
                         type: string
                     type: object
+                  serviceAccountAnnotations:
+                    additionalProperties:
+                      type: string
+                    description: "Annotations of the API servers' ServiceAccount, such as eks.amazonaws.com/role-arn for a workload identity that reads cold stores. A change replaces one API server after the other."
+                    maxProperties: 64
+                    type: object
                   tls:
                     description: "Certificate for HTTPS. If omitted, one of the cluster's own CA."
                     properties:
@@ -2904,8 +2910,14 @@ spec:
                 description: Object stores to which Volumes of this cluster may move cold data. Removing one recalls its data. At most 16 items. Each cold store needs its own name.
                 items:
                   properties:
+                    addressingStyle:
+                      description: "Where S3 requests name the bucket: Path, or VirtualHost for bucket.endpoint. If omitted, Path if there is an endpoint."
+                      enum:
+                      - Path
+                      - VirtualHost
+                      type: string
                     credentialsSecretRef:
-                      description: "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or for gs:// with workload identity."
+                      description: "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or with workload identity."
                       properties:
                         name:
                           description: Name of the resource. It is in the same namespace.
@@ -5775,8 +5787,14 @@ spec:
                 description: Other clusters and object stores to which Volumes of this cluster may replicate. At most 16 items. Each site needs its own name.
                 items:
                   properties:
+                    addressingStyle:
+                      description: "Where S3 requests name the bucket: Path, or VirtualHost for bucket.endpoint. If omitted, Path if there is an endpoint. Is only for a site of type S3."
+                      enum:
+                      - Path
+                      - VirtualHost
+                      type: string
                     credentialsSecretRef:
-                      description: "Secret with the entries accessKeyId and secretAccessKey, and ca.crt if no public authority has issued the site's certificate. In another cluster, the user needs an Admin grant for each target volume."
+                      description: "Secret with the entries accessKeyId and secretAccessKey, and ca.crt if no public authority has issued the site's certificate. In another cluster, the user needs an Admin grant for each target volume. Not needed for type S3 with workload identity. Is needed for a site of type Moorage."
                       properties:
                         name:
                           description: Name of the resource. It is in the same namespace.
@@ -5812,10 +5830,16 @@ spec:
                       - S3
                       type: string
                   required:
-                  - credentialsSecretRef
                   - endpoint
                   - name
                   type: object
+                  x-kubernetes-validations:
+                  - fieldPath: .credentialsSecretRef
+                    message: is needed for a site of type Moorage
+                    rule: has(self.credentialsSecretRef) || has(self.type) && self.type == 'S3'
+                  - fieldPath: .addressingStyle
+                    message: is only for a site of type S3
+                    rule: '!has(self.addressingStyle) || has(self.type) && self.type == ''S3'''
                 maxItems: 16
                 type: array
                 x-kubernetes-validations:
@@ -6076,8 +6100,14 @@ spec:
                     store:
                       description: The latest entry of spec.coldStores for this store.
                       properties:
+                        addressingStyle:
+                          description: "Where S3 requests name the bucket: Path, or VirtualHost for bucket.endpoint. If omitted, Path if there is an endpoint."
+                          enum:
+                          - Path
+                          - VirtualHost
+                          type: string
                         credentialsSecretRef:
-                          description: "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or for gs:// with workload identity."
+                          description: "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or with workload identity."
                           properties:
                             name:
                               description: Name of the resource. It is in the same namespace.
@@ -9120,6 +9150,11 @@ spec:
                         - NodePort
                         type: string
                     type: object
+                  serviceAccountAnnotations:
+                    additionalProperties:
+                      type: string
+                    maxProperties: 64
+                    type: object
                   tls:
                     properties:
                       secretName:
@@ -9174,6 +9209,11 @@ spec:
               coldStores:
                 items:
                   properties:
+                    addressingStyle:
+                      enum:
+                      - Path
+                      - VirtualHost
+                      type: string
                     credentialsSecretRef:
                       properties:
                         name:
@@ -11867,6 +11907,11 @@ spec:
               sites:
                 items:
                   properties:
+                    addressingStyle:
+                      enum:
+                      - Path
+                      - VirtualHost
+                      type: string
                     credentialsSecretRef:
                       properties:
                         name:
@@ -11898,10 +11943,16 @@ spec:
                       - S3
                       type: string
                   required:
-                  - credentialsSecretRef
                   - endpoint
                   - name
                   type: object
+                  x-kubernetes-validations:
+                  - fieldPath: .credentialsSecretRef
+                    message: is needed for a site of type Moorage
+                    rule: has(self.credentialsSecretRef) || has(self.type) && self.type == 'S3'
+                  - fieldPath: .addressingStyle
+                    message: is only for a site of type S3
+                    rule: '!has(self.addressingStyle) || has(self.type) && self.type == ''S3'''
                 maxItems: 16
                 type: array
                 x-kubernetes-validations:
@@ -12113,6 +12164,11 @@ spec:
                       type: string
                     store:
                       properties:
+                        addressingStyle:
+                          enum:
+                          - Path
+                          - VirtualHost
+                          type: string
                         credentialsSecretRef:
                           properties:
                             name:

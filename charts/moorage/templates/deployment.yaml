@@ -59,6 +59,10 @@ spec:
               value: {{ default (include "moorage.image" .) .Values.clusterImage | quote }}
             - name: SERVICE_MONITOR_LABELS
               value: {{ include "moorage.serviceMonitorLabels" . | quote }}
+            {{- with (.Values.workloadIdentity).grants }}
+            - name: WORKLOAD_IDENTITY_GRANTS
+              value: {{ toJson . | quote }}
+            {{- end }}
             - name: LOG_FORMAT
               value: {{ .Values.operator.logFormat }}
             - name: JAVA_TOOL_OPTIONS

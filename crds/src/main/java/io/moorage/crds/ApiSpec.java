@@ -69,8 +69,16 @@ public record ApiSpec(
         @JsonPropertyDescription(
                 "Addresses of reverse proxies, as CIDR ranges or single addresses, whose headers Forwarded and X-Forwarded-* name the client. If omitted, these headers are ignored.")
         @Size(max = 64)
-        List<@Pattern(ValidationRules.NETWORK) String> trustedProxies) {
+        List<@Pattern(ValidationRules.NETWORK) String> trustedProxies,
+
+        @JsonPropertyDescription(
+                "Annotations of the API servers' ServiceAccount, such as eks.amazonaws.com/role-arn for a workload identity that reads cold stores. A change replaces one API server after the other.")
+        @Size(max = 64)
+        Map<String, String> serviceAccountAnnotations) {
     public ApiSpec {
+        serviceAccountAnnotations = serviceAccountAnnotations == null
+                ? Map.of()
+                : Collections.unmodifiableMap(new TreeMap<>(serviceAccountAnnotations));
         oidc = oidc == null ? List.of() : List.copyOf(oidc);
         trustedProxies = trustedProxies == null ? List.of() : List.copyOf(trustedProxies);
         webhookNetworks = webhookNetworks == null ? List.of() : List.copyOf(webhookNetworks);

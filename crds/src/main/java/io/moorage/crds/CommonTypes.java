@@ -42,13 +42,26 @@ public final class CommonTypes {
             String region,
 
             @JsonPropertyDescription(
-                    "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// serviceAccountKey, or those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory, or for gs:// with workload identity.")
+                    "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// serviceAccountKey, or those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory, or with workload identity.")
             Reference credentialsSecretRef,
 
             @JsonPropertyDescription(
                     "Secret with the entry key: the password that encrypts the backups, a long random text. Keep a copy outside of the cluster: without it, the backups cannot be decrypted.")
             @Required
-            Reference keySecretRef) {}
+            Reference keySecretRef,
+
+            @JsonPropertyDescription(ADDRESSING_STYLE) AddressingStyle addressingStyle) {}
+
+    static final String ADDRESSING_STYLE =
+            "Where S3 requests name the bucket: Path, or VirtualHost for bucket.endpoint. If omitted, Path if there is an endpoint.";
+
+    /** Where a request of the S3 API names the bucket. */
+    public enum AddressingStyle {
+        @JsonProperty("Path")
+        PATH,
+        @JsonProperty("VirtualHost")
+        VIRTUAL_HOST
+    }
 
     /** What happens to data when the resource that refers to it is deleted. */
     public enum DeletionPolicy {

@@ -18,6 +18,14 @@ public final class SiteTypes {
 
     /** Another cluster or an object store. Only a StorageCluster names endpoints and Secrets, because API servers can edit Volumes. */
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    @ValidationRule(
+            value = "has(self.credentialsSecretRef) || has(self.type) && self.type == 'S3'",
+            message = "is needed for a site of type Moorage",
+            fieldPath = ".credentialsSecretRef")
+    @ValidationRule(
+            value = "!has(self.addressingStyle) || has(self.type) && self.type == 'S3'",
+            message = "is only for a site of type S3",
+            fieldPath = ".addressingStyle")
     public record Site(
             @JsonPropertyDescription("Name by which Volumes refer to the site.")
             @Required
@@ -41,9 +49,11 @@ public final class SiteTypes {
             String region,
 
             @JsonPropertyDescription(
-                    "Secret with the entries accessKeyId and secretAccessKey, and ca.crt if no public authority has issued the site's certificate. In another cluster, the user needs an Admin grant for each target volume.")
-            @Required
-            Reference credentialsSecretRef) {
+                    "Secret with the entries accessKeyId and secretAccessKey, and ca.crt if no public authority has issued the site's certificate. In another cluster, the user needs an Admin grant for each target volume. Not needed for type S3 with workload identity.")
+            Reference credentialsSecretRef,
+
+            @JsonPropertyDescription(CommonTypes.ADDRESSING_STYLE)
+            CommonTypes.AddressingStyle addressingStyle) {
         public Site {
             type = type == null ? SiteType.MOORAGE : type;
         }

@@ -61,8 +61,16 @@ public final class TierTypes {
             String region,
 
             @JsonPropertyDescription(
-                    "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or for gs:// with workload identity.")
-            Reference credentialsSecretRef) {}
+                    "Secret with credentials for this bucket alone, in the entries that a Backup uses. API servers can read all of it, so do not share it with backups. Not needed for a directory, or with workload identity.")
+            Reference credentialsSecretRef,
+
+            @JsonPropertyDescription(CommonTypes.ADDRESSING_STYLE)
+            CommonTypes.AddressingStyle addressingStyle) {
+        /** With the default addressing style. */
+        public ColdStore(String name, String url, String endpoint, String region, Reference credentialsSecretRef) {
+            this(name, url, endpoint, region, credentialsSecretRef, null);
+        }
+    }
 
     /** Observed state of a cold store. */
     @JsonInclude(JsonInclude.Include.NON_EMPTY)

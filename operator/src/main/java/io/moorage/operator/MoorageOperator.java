@@ -85,7 +85,7 @@ public final class MoorageOperator implements AutoCloseable {
         events = new EventRecorder(kubernetes, clock);
         certificates = new ClusterCertificates(events, registry, clock);
         RepositoryAccess repositories =
-                new RepositoryAccess(kubernetes, config.namespace().isEmpty());
+                new RepositoryAccess(kubernetes, config.namespace().isEmpty(), config.identityGrants());
         clients = new ClusterClients(cluster -> certificates.identity(cluster, kubernetes), (cluster, client) -> {
             client.coldTier().connect(repositories.coldStores(cluster));
             client.setClusterKeys(KeySources.clusterKeys(kubernetes, cluster));

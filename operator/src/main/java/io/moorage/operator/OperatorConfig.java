@@ -1,5 +1,6 @@
 package io.moorage.operator;
 
+import io.moorage.backup.repository.IdentityGrants;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import java.util.TreeSet;
  * @param jsonLog LOG_FORMAT: text (default) or json
  * @param healthPort HEALTH_PORT: default 8081
  * @param metricsPort METRICS_PORT: default 9091
+ * @param identityGrants WORKLOAD_IDENTITY_GRANTS: JSON list of the places where namespaces may use the operator's identity
  */
 public record OperatorConfig(
         Set<String> watchNamespaces,
@@ -30,7 +32,30 @@ public record OperatorConfig(
         Map<String, String> serviceMonitorLabels,
         boolean jsonLog,
         int healthPort,
-        int metricsPort) {
+        int metricsPort,
+        IdentityGrants identityGrants) {
+
+    /** Without grants. */
+    public OperatorConfig(
+            Set<String> watchNamespaces,
+            Optional<String> namespace,
+            Optional<String> leaseName,
+            String image,
+            Map<String, String> serviceMonitorLabels,
+            boolean jsonLog,
+            int healthPort,
+            int metricsPort) {
+        this(
+                watchNamespaces,
+                namespace,
+                leaseName,
+                image,
+                serviceMonitorLabels,
+                jsonLog,
+                healthPort,
+                metricsPort,
+                IdentityGrants.NONE);
+    }
 
     /** @throws IllegalArgumentException names the variable, its value and what it must be */
     public static OperatorConfig of(Map<String, String> environment) {
@@ -49,13 +74,30 @@ public record OperatorConfig(
                 labels(environment, "SERVICE_MONITOR_LABELS"),
                 format.equals("json"),
                 port(environment, "HEALTH_PORT", 8081),
-                port(environment, "METRICS_PORT", 9091));
+                port(environment, "METRICS_PORT", 9091),
+                grants(environment, "WORKLOAD_IDENTITY_GRANTS"));
+    }
+
+    private static IdentityGrants grants(Map<String, String> environment, String name) {
+        try {
+            return text(environment, name).map(IdentityGrants::parse).orElse(IdentityGrants.NONE);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(name + " is '" + environment.get(name) + "': " + e.getMessage(), e);
+        }
     }
 
     /** The same configuration for other namespaces. */
     OperatorConfig watching(Set<String> namespaces) {
         return new OperatorConfig(
-                namespaces, namespace, leaseName, image, serviceMonitorLabels, jsonLog, healthPort, metricsPort);
+                namespaces,
+                namespace,
+                leaseName,
+                image,
+                serviceMonitorLabels,
+                jsonLog,
+                healthPort,
+                metricsPort,
+                identityGrants);
     }
 
     private static Optional<String> text(Map<String, String> environment, String name) {

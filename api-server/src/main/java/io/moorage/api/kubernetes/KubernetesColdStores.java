@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.moorage.backup.repository.ColdTargets;
 import io.moorage.backup.repository.TargetLocation;
+import io.moorage.backup.repository.TargetLocation.Addressing;
 import io.moorage.backup.repository.TargetLocation.Credential;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
@@ -49,11 +50,15 @@ final class KubernetesColdStores implements AutoCloseable {
                         "the Kubernetes API, which knows where it is, has not answered since this server started"));
         for (ColdStore store : TierTypes.storesOf(known)) {
             if (ColdPlaces.id(store.name(), store.url()).equals(id)) {
+                // Whoever may name a cold store also controls this pod, by spec.api.podTemplate.
                 return Optional.of(new TargetLocation(
-                        store.url(),
-                        Optional.ofNullable(store.endpoint()),
-                        Optional.ofNullable(store.region()),
-                        credentials(store.credentialsSecretRef())));
+                                store.url(),
+                                Optional.ofNullable(store.endpoint()),
+                                Optional.ofNullable(store.region()),
+                                credentials(store.credentialsSecretRef()))
+                        .withAddressing(Optional.ofNullable(store.addressingStyle())
+                                .map(style -> Addressing.valueOf(style.name())))
+                        .withIdentity(true));
             }
         }
         return Optional.empty();

@@ -1,5 +1,6 @@
 package io.moorage.backup.repository;
 
+import com.azure.core.credential.TokenCredential;
 import com.azure.core.http.jdk.httpclient.JdkHttpClientBuilder;
 import com.azure.core.util.BinaryData;
 import com.azure.core.util.Context;
@@ -55,9 +56,13 @@ final class AzureTarget implements Target {
         this.prefix = prefix;
         SSLContext tls = SSLContext.getInstance("TLS");
         tls.init(null, location.trustManagers().orElse(null), null);
-        String account = location.require(Credential.ACCOUNT_NAME);
+        Optional<String> token = location.find(Credential.SAS_TOKEN);
+        Optional<String> key = location.find(Credential.ACCOUNT_KEY);
+        Optional<TokenCredential> identity = token.isPresent() || key.isPresent()
+                ? Optional.empty()
+                : Optional.of(location.requireIdentity(Credential.ACCOUNT_KEY, WorkloadIdentity::azure));
         BlobServiceClientBuilder service = new BlobServiceClientBuilder()
-                .endpoint(location.endpoint().orElse("https://" + account + ".blob.core.windows.net"))
+                .endpoint(endpoint(location))
                 // The library defaults to the newest version, which not every region and emulator has yet.
                 .serviceVersion(BlobServiceVersion.V2021_12_02)
                 .httpClient(new JdkHttpClientBuilder(HttpClient.newBuilder()
@@ -65,13 +70,26 @@ final class AzureTarget implements Target {
                                 .sslContext(tls))
                         .responseTimeout(TIMEOUT)
                         .build());
-        Optional<String> token = location.find(Credential.SAS_TOKEN);
-        if (token.isPresent()) {
+        if (identity.isPresent()) {
+            service.credential(identity.get());
+        } else if (token.isPresent()) {
             service.sasToken(token.get());
         } else {
-            service.credential(new StorageSharedKeyCredential(account, location.require(Credential.ACCOUNT_KEY)));
+            service.credential(new StorageSharedKeyCredential(location.require(Credential.ACCOUNT_NAME), key.get()));
         }
         this.container = service.buildClient().getBlobContainerClient(containerName);
+    }
+
+    private static String endpoint(TargetLocation location) throws RepositoryException {
+        if (location.endpoint().isPresent()) {
+            return location.endpoint().get();
+        }
+        String account = location.require(Credential.ACCOUNT_NAME);
+        if (!account.matches("[A-Za-z0-9-]+")) {
+            throw new RepositoryException("the accountName for " + location
+                    + " has other characters than letters and digits; give only the name of the storage account");
+        }
+        return "https://" + account + ".blob.core.windows.net";
     }
 
     private BlobClient blob(String name) {

@@ -1,5 +1,7 @@
 package io.moorage.backup.repository;
 
+import com.google.common.net.InetAddresses;
+import io.moorage.backup.repository.TargetLocation.Addressing;
 import io.moorage.backup.repository.TargetLocation.Credential;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -15,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
-import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -59,6 +61,12 @@ final class BucketTarget implements Target {
         this.isGoogle = url.startsWith("gs:");
         this.bucket = bucket;
         this.prefix = prefix;
+        Optional<URI> endpoint = location.endpoint()
+                .or(() -> isGoogle ? Optional.of(GOOGLE) : Optional.empty())
+                .map(URI::create);
+        if (location.addressing().equals(Optional.of(Addressing.VIRTUAL_HOST))) {
+            checkVirtualHost(endpoint);
+        }
         UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder();
         location.trustManagers().ifPresent(trusted -> http.tlsTrustManagersProvider(() -> trusted));
         S3ClientBuilder builder = S3Client.builder()
@@ -69,35 +77,45 @@ final class BucketTarget implements Target {
                 .crossRegionAccessEnabled(!isGoogle)
                 // MinIO before 2025 and Storj extend an object lock only with Content-MD5.
                 .addPlugin(LegacyMd5Plugin.create())
-                .credentialsProvider(StaticCredentialsProvider.create(credentials(location)))
+                .credentialsProvider(credentials(location))
+                .forcePathStyle(
+                        location.addressing().map(Addressing.PATH::equals).orElse(endpoint.isPresent()))
                 // Google and many other stores know neither aws-chunked bodies nor the newer checksums.
                 .serviceConfiguration(settings -> settings.chunkedEncodingEnabled(false))
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED);
-        location.endpoint()
-                .or(() -> isGoogle ? Optional.of(GOOGLE) : Optional.empty())
-                .ifPresent(
-                        address -> builder.endpointOverride(URI.create(address)).forcePathStyle(true));
+        endpoint.ifPresent(builder::endpointOverride);
         this.client = builder.build();
     }
 
-    /** The region of this process selects Amazon's partition, such as China, which no redirect leaves. */
-    private String defaultRegion(TargetLocation location) {
-        return isGoogle
-                ? "auto"
-                : SdkSystemSetting.AWS_REGION
-                        .getStringValue()
-                        .filter(region ->
-                                !region.isBlank() && location.endpoint().isEmpty())
-                        .orElse("us-east-1");
+    /** Refuses what the SDK would silently send in path style. */
+    private void checkVirtualHost(Optional<URI> endpoint) throws RepositoryException {
+        boolean isPlain = endpoint.filter(uri -> "http".equals(uri.getScheme())).isPresent();
+        if (endpoint.map(URI::getHost).filter(InetAddresses::isUriInetAddress).isPresent()
+                || !bucket.matches(isPlain ? "[a-z0-9.-]{3,63}" : "[a-z0-9-]{3,63}")) {
+            throw new RepositoryException(
+                    url + " cannot have the addressing style VirtualHost, which needs an endpoint with"
+                            + " a host name, and a bucket name of letters, digits and hyphens; use Path");
+        }
     }
 
-    private static AwsCredentials credentials(TargetLocation location) throws RepositoryException {
+    private String defaultRegion(TargetLocation location) {
+        if (isGoogle) {
+            return "auto";
+        }
+        return location.endpoint().isEmpty() ? WorkloadIdentity.awsRegion() : "us-east-1";
+    }
+
+    private static AwsCredentialsProvider credentials(TargetLocation location) throws RepositoryException {
+        if (location.find(Credential.ACCESS_KEY_ID).isEmpty()
+                && location.find(Credential.SECRET_ACCESS_KEY).isEmpty()) {
+            return location.requireIdentity(Credential.ACCESS_KEY_ID, WorkloadIdentity::aws);
+        }
         String id = location.require(Credential.ACCESS_KEY_ID);
         String secret = location.require(Credential.SECRET_ACCESS_KEY);
-        return location.find(Credential.SESSION_TOKEN)
+        return StaticCredentialsProvider.create(location.find(Credential.SESSION_TOKEN)
                 .<AwsCredentials>map(token -> AwsSessionCredentials.create(id, secret, token))
-                .orElseGet(() -> AwsBasicCredentials.create(id, secret));
+                .orElseGet(() -> AwsBasicCredentials.create(id, secret)));
     }
 
     @Override

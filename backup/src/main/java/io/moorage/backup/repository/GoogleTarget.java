@@ -87,14 +87,7 @@ final class GoogleTarget implements Target {
         // The token of this process must not go to an endpoint that a resource names.
         if (location.find(Credential.SERVICE_ACCOUNT_KEY).isEmpty()
                 && location.endpoint().isEmpty()) {
-            try {
-                return GoogleCredentials.getApplicationDefault();
-            } catch (IOException e) {
-                throw new RepositoryException(
-                        location + " needs credentials: add the entry 'serviceAccountKey' to the Secret of"
-                                + " credentialsSecretRef, set up workload identity, or set GOOGLE_APPLICATION_CREDENTIALS for the command line",
-                        e);
-            }
+            return location.requireIdentity(Credential.SERVICE_ACCOUNT_KEY, GoogleTarget::applicationDefault);
         }
         String key = location.require(Credential.SERVICE_ACCOUNT_KEY);
         try {
@@ -106,6 +99,14 @@ final class GoogleTarget implements Target {
                             + " is not the JSON key of a service account; create one with"
                             + " `gcloud iam service-accounts keys create`",
                     e);
+        }
+    }
+
+    private static Optional<GoogleCredentials> applicationDefault() {
+        try {
+            return Optional.of(GoogleCredentials.getApplicationDefault());
+        } catch (IOException e) {
+            return Optional.empty();
         }
     }
 

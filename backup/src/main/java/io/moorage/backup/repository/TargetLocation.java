@@ -9,6 +9,7 @@ import java.util.Base64;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import javax.net.ssl.TrustManager;
 import software.amazon.awssdk.services.s3.S3Client;
 
@@ -19,11 +20,39 @@ import software.amazon.awssdk.services.s3.S3Client;
  * @param endpoint URL of an object store that is not Amazon's, Google's or Microsoft's
  * @param region of the bucket
  * @param credentials for an object store
+ * @param addressing empty: in the path if there is an endpoint, else in the host name
+ * @param mayUseIdentity whether the workload identity of this process replaces missing credentials
  */
 public record TargetLocation(
-        String url, Optional<String> endpoint, Optional<String> region, Map<Credential, String> credentials) {
+        String url,
+        Optional<String> endpoint,
+        Optional<String> region,
+        Map<Credential, String> credentials,
+        Optional<Addressing> addressing,
+        boolean mayUseIdentity) {
     public static final String URL_FORMS =
             "s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix or file:///directory";
+
+    /** Where a request of the S3 API names the bucket. */
+    public enum Addressing {
+        PATH,
+        VIRTUAL_HOST
+    }
+
+    /** With the default addressing. Only gs:// may use the identity. */
+    public TargetLocation(
+            String url, Optional<String> endpoint, Optional<String> region, Map<Credential, String> credentials) {
+        this(url, endpoint, region, credentials, Optional.empty(), url.startsWith("gs:"));
+    }
+
+    public TargetLocation withAddressing(Optional<Addressing> style) {
+        return new TargetLocation(url, endpoint, region, credentials, style, mayUseIdentity);
+    }
+
+    /** Allow it only if whoever chose this location controls this process, or has one of the {@link IdentityGrants}. */
+    public TargetLocation withIdentity(boolean isAllowed) {
+        return new TargetLocation(url, endpoint, region, credentials, addressing, isAllowed);
+    }
 
     /** A value that is needed to connect to an object store. */
     public enum Credential {
@@ -85,10 +114,16 @@ public record TargetLocation(
             URI uri = URI.create(url);
             String path = uri.getPath() == null ? "" : uri.getPath().replaceAll("^/+|/+$", "");
             String prefix = path.isEmpty() ? "" : path + "/";
+            boolean isS3 = url.startsWith("s3:")
+                    || (url.startsWith("gs:") && credentials.containsKey(Credential.ACCESS_KEY_ID));
+            if (addressing.isPresent() && !isS3) {
+                throw new RepositoryException(
+                        url + " does not use the S3 API, so it has no addressing style; leave that out");
+            }
             if (url.startsWith("file:///") && !path.isEmpty()) {
                 return new DirectoryTarget(Path.of(uri.getPath()));
             }
-            if (url.matches("gs://[^/].*") && !credentials.containsKey(Credential.ACCESS_KEY_ID)) {
+            if (url.matches("gs://[^/].*") && !isS3) {
                 return new GoogleTarget(this, uri.getAuthority(), prefix);
             }
             if (url.matches("(s3|gs)://[^/].*")) {
@@ -117,10 +152,24 @@ public record TargetLocation(
     }
 
     String require(Credential credential) throws RepositoryException {
-        return find(credential)
-                .orElseThrow(() -> new RepositoryException(url + " needs credentials: add the entry '"
-                        + credential.entry + "' to the Secret of credentialsSecretRef, or set "
-                        + credential.variable + " for the command line"));
+        return find(credential).orElseThrow(() -> new RepositoryException(lacks(credential)));
+    }
+
+    private String lacks(Credential credential) {
+        return url + " needs credentials: add the entry '" + credential.entry
+                + "' to the Secret of credentialsSecretRef, or set " + credential.variable + " for the command line";
+    }
+
+    /** Returns the workload identity, in place of a missing credential. */
+    <T> T requireIdentity(Credential missing, Supplier<Optional<T>> identity) throws RepositoryException {
+        if (!mayUseIdentity) {
+            throw new RepositoryException(
+                    lacks(missing) + ". For the operator's workload identity, an administrator must"
+                            + " list this namespace, URL and endpoint in the Helm value workloadIdentity.grants");
+        }
+        return identity.get()
+                .orElseThrow(() -> new RepositoryException(lacks(missing) + ". This process has no workload identity;"
+                        + " to use one, bind it to the ServiceAccount and restart the pod"));
     }
 
     /** Returns the trusted CAs; empty for those of the JDK. */

@@ -57,8 +57,9 @@ public final class BackupCommands extends CliCommand.Group {
             String name = volume + "-" + NAME_SUFFIX.format(Instant.now());
             ObjectNode resource = RestorePlan.resource("Backup", name);
             resource.withObject("/spec/source/volumeRef").put("name", volume);
+            ObjectNode secret = repository.secret(session, "backup");
             resource.withObject("/spec").set("repository", repository.field("backup"));
-            cluster.apply(repository.secret(session, "backup"));
+            cluster.apply(secret);
             cluster.apply(resource);
             JsonNode backup =
                     cluster.awaitOutcome(resource, List.of("CopyFailed", "SourceNotReady", "DeadlineExceeded"));

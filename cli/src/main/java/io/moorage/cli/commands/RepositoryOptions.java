@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.RepositoryException;
 import io.moorage.backup.repository.TargetLocation;
+import io.moorage.backup.repository.TargetLocation.Addressing;
 import io.moorage.backup.repository.TargetLocation.Credential;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.EnumMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -43,8 +45,17 @@ final class RepositoryOptions {
             description = "object store, if it is not Amazon's, Google's or Microsoft's")
     private String endpoint;
 
-    @Option(names = "--region", paramLabel = "NAME", description = "region of the bucket")
+    @Option(
+            names = "--region",
+            paramLabel = "NAME",
+            description = "region of the bucket (default for s3://: $AWS_REGION)")
     private String region;
+
+    @Option(
+            names = "--addressing-style",
+            paramLabel = "STYLE",
+            description = "where S3 requests name the bucket: Path (default with --endpoint) or VirtualHost")
+    private String addressingStyle;
 
     @Option(
             names = "--key-file",
@@ -52,6 +63,23 @@ final class RepositoryOptions {
             description = "file with the password of the backups (default: " + KEY_FILE
                     + " in the directory of the local cluster)")
     private Path keyFile;
+
+    /** Takes the region from the environment, unless the option names one. */
+    void readRegion(Session session) {
+        if (region == null && url.startsWith("s3:")) {
+            region = session.variable("AWS_REGION")
+                    .or(() -> session.variable("AWS_DEFAULT_REGION"))
+                    .orElse(null);
+        }
+    }
+
+    private Optional<Addressing> addressing() {
+        return Optional.ofNullable(addressingStyle).map(style -> switch (style.toLowerCase(Locale.ROOT)) {
+            case "path" -> Addressing.PATH;
+            case "virtualhost", "virtual-host", "virtual" -> Addressing.VIRTUAL_HOST;
+            default -> throw Failure.usage("--addressing-style is '" + style + "': it must be Path or VirtualHost");
+        });
+    }
 
     private Path keyFile(Session session) {
         return keyFile == null ? session.dataDirectory().resolve(KEY_FILE) : keyFile;
@@ -82,8 +110,11 @@ final class RepositoryOptions {
 
     /** Opens the repository, and warns if some of its backups cannot be listed. */
     Repository open(Session session, Repository.Access access) throws IOException {
+        readRegion(session);
         TargetLocation location = new TargetLocation(
-                url, Optional.ofNullable(endpoint), Optional.ofNullable(region), credentials(session));
+                        url, Optional.ofNullable(endpoint), Optional.ofNullable(region), credentials(session))
+                .withAddressing(addressing())
+                .withIdentity(true);
         try {
             Repository repository = Repository.open(location, password(session), access);
             repository.damagedMetadata().ifPresent(session::warn);
@@ -121,6 +152,7 @@ final class RepositoryOptions {
      * @param command begins its name, so that a backup with a wrong key does not replace the Secret of a restored schedule
      */
     ObjectNode secret(Session session, String command) throws IOException {
+        readRegion(session);
         ObjectNode secret =
                 JsonNodeFactory.instance.objectNode().put("apiVersion", "v1").put("kind", "Secret");
         secret.putObject("metadata").put("name", secretName(command));
@@ -137,7 +169,7 @@ final class RepositoryOptions {
         return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Returns the field {@code repository} of a resource, which refers to {@link #secret}. */
+    /** Returns the field {@code repository} of a resource, which refers to {@link #secret}. Call that or {@link #readRegion} first. */
     ObjectNode field(String command) {
         ObjectNode repository = JsonNodeFactory.instance.objectNode().put("url", url);
         repository.putObject("keySecretRef").put("name", secretName(command));
@@ -148,6 +180,9 @@ final class RepositoryOptions {
         if (region != null) {
             repository.put("region", region);
         }
+        addressing()
+                .ifPresent(
+                        style -> repository.put("addressingStyle", style == Addressing.PATH ? "Path" : "VirtualHost"));
         return repository;
     }
 }

@@ -198,6 +198,7 @@ public final class RestoreCommand extends CliCommand {
 
     private RestorePlan plan() throws IOException {
         Instant latest = latest();
+        options.readRegion(session);
         RestorePlan plan =
                 new RestorePlan(manifestsFor == null ? LocalCluster.NAME : manifestsFor, options.field("restore"));
         try (Repository repository = options.open(session, Repository.Access.INSPECT)) {

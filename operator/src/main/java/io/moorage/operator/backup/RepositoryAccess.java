@@ -3,12 +3,16 @@ package io.moorage.operator.backup;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.backup.repository.ColdTargets;
+import io.moorage.backup.repository.IdentityGrants;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.RepositoryException;
 import io.moorage.backup.repository.TargetLocation;
+import io.moorage.backup.repository.TargetLocation.Addressing;
 import io.moorage.backup.repository.TargetLocation.Credential;
+import io.moorage.crds.CommonTypes.AddressingStyle;
 import io.moorage.crds.CommonTypes.BackupRepository;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.SiteTypes.Site;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.TierTypes;
 import io.moorage.protocol.ColdPlaces;
@@ -22,13 +26,20 @@ import java.util.Optional;
 public final class RepositoryAccess {
     private final KubernetesClient kubernetes;
     private final boolean allowsDirectories;
+    private final IdentityGrants grants;
+
+    /** Without grants. */
+    public RepositoryAccess(KubernetesClient kubernetes, boolean allowsDirectories) {
+        this(kubernetes, allowsDirectories, IdentityGrants.NONE);
+    }
 
     /**
      * @param allowsDirectories whether a repository may be in a directory. Not in Kubernetes: it would be in the operator's container, and
      *     within reach of everybody who can create a Backup
      */
-    public RepositoryAccess(KubernetesClient kubernetes, boolean allowsDirectories) {
+    public RepositoryAccess(KubernetesClient kubernetes, boolean allowsDirectories, IdentityGrants grants) {
         this.kubernetes = kubernetes;
+        this.grants = grants;
         this.allowsDirectories = allowsDirectories;
     }
 
@@ -43,7 +54,24 @@ public final class RepositoryAccess {
 
     private TargetLocation location(String namespace, BackupRepository spec) throws RepositoryException {
         checkAllowed("spec.repository.url", spec.url());
-        return location(namespace, spec.url(), spec.endpoint(), spec.region(), spec.credentialsSecretRef());
+        return location(
+                namespace,
+                spec.url(),
+                spec.endpoint(),
+                spec.region(),
+                spec.credentialsSecretRef(),
+                spec.addressingStyle());
+    }
+
+    /** Returns a bucket of a site of type S3. */
+    public TargetLocation bucket(String namespace, Site site, String name) throws RepositoryException {
+        return location(
+                namespace,
+                "s3://" + name,
+                site.endpoint(),
+                site.region(),
+                site.credentialsSecretRef(),
+                site.addressingStyle());
     }
 
     /** Returns the cold stores of a cluster. They follow later changes of the resource. */
@@ -58,7 +86,8 @@ public final class RepositoryAccess {
                             store.url(),
                             store.endpoint(),
                             store.region(),
-                            store.credentialsSecretRef()));
+                            store.credentialsSecretRef(),
+                            store.addressingStyle()));
                 }
             }
             return Optional.empty();
@@ -72,13 +101,17 @@ public final class RepositoryAccess {
         }
     }
 
-    private TargetLocation location(String namespace, String url, String endpoint, String region, Reference secret)
+    private TargetLocation location(
+            String namespace, String url, String endpoint, String region, Reference secret, AddressingStyle style)
             throws RepositoryException {
-        return new TargetLocation(
+        TargetLocation location = new TargetLocation(
                 url,
                 Optional.ofNullable(endpoint),
                 Optional.ofNullable(region),
                 secret == null ? Map.of() : credentials(namespace, secret));
+        return grants.apply(
+                namespace,
+                location.withAddressing(Optional.ofNullable(style).map(given -> Addressing.valueOf(given.name()))));
     }
 
     /** Reads the credentials of an object store or a site. @throws RepositoryException if the Secret does not exist */

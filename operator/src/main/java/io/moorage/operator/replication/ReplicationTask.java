@@ -12,8 +12,6 @@ import io.moorage.backup.replication.ReplicationTarget.Shortfall;
 import io.moorage.backup.replication.StandbyConnection;
 import io.moorage.backup.replication.StandbyTarget;
 import io.moorage.backup.repository.StoreFailures;
-import io.moorage.backup.repository.TargetLocation;
-import io.moorage.backup.repository.TargetLocation.Credential;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
@@ -33,7 +31,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Future;
@@ -219,21 +216,16 @@ final class ReplicationTask implements AutoCloseable {
                 return SendResult.DONE;
             }
             String name = Objects.requireNonNullElse(assignment.target.volume(), assignment.volume.name());
-            Map<Credential, String> credentials =
-                    secrets.credentials(assignment.namespace, site.credentialsSecretRef());
             if (assignment.needsEncryption && site.type() != SiteType.MOORAGE) {
                 throw notEncrypted("a bucket gets its files decrypted. If the bucket protects them,");
             }
             target = site.type() == SiteType.MOORAGE
-                    ? new StandbyTarget(checkingEncryption(new StandbyConnection(site.endpoint(), name, credentials)))
+                    ? new StandbyTarget(checkingEncryption(new StandbyConnection(
+                            site.endpoint(),
+                            name,
+                            secrets.credentials(assignment.namespace, site.credentialsSecretRef()))))
                     : new BucketMirror(
-                            new TargetLocation(
-                                            "s3://" + name,
-                                            Optional.of(site.endpoint()),
-                                            Optional.ofNullable(site.region()),
-                                            credentials)
-                                    .openS3(),
-                            name);
+                            secrets.bucket(assignment.namespace, site, name).openS3(), name);
         }
         String maxLag = assignment.target.maxLag();
         return sender.send(

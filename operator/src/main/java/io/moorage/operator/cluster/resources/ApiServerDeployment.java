@@ -74,14 +74,19 @@ final class ApiServerDeployment {
         PodTemplateSpec pods = new PodTemplateSpecBuilder()
                 .withNewMetadata()
                 .withLabels(Names.labels(cluster, Names.API_SERVER))
-                .withAnnotations(Map.of(
-                        StorageNodeStatefulSet.CONFIG_HASH, PodTemplates.hash(ApiServerResources.configFile(cluster))))
+                .withAnnotations(Map.of(StorageNodeStatefulSet.CONFIG_HASH, configHash(cluster)))
                 .endMetadata()
                 .withSpec(pod(cluster, inputs))
                 .build();
         ApiSpec api = cluster.getSpec().api();
         return PodCustomization.apply(
                 pods, api.placement(), api.podTemplate(), Names.selector(cluster, Names.API_SERVER));
+    }
+
+    /** Covers the ServiceAccount's annotations, because a pod gets its workload identity only when it is created. */
+    private static String configHash(StorageCluster cluster) {
+        Map<String, String> identity = cluster.getSpec().api().serviceAccountAnnotations();
+        return PodTemplates.hash(ApiServerResources.configFile(cluster) + (identity.isEmpty() ? "" : identity));
     }
 
     private static PodSpec pod(StorageCluster cluster, ResourceInputs inputs) {

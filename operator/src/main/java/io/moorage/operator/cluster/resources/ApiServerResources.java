@@ -176,6 +176,9 @@ public final class ApiServerResources {
     static ServiceAccount serviceAccount(StorageCluster cluster) {
         return new ServiceAccountBuilder()
                 .withMetadata(metadata(cluster))
+                .editMetadata()
+                .addToAnnotations(cluster.getSpec().api().serviceAccountAnnotations())
+                .endMetadata()
                 // The Deployment asks for the token explicitly.
                 .withAutomountServiceAccountToken(false)
                 .build();
