@@ -33,7 +33,14 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <javac.lint>all,-processing,-serial,-try</javac.lint>
     <test.jvm.options></test.jvm.options>
+    <!-- The quick compiler's default code cache of 48 MB is too small for a fork that runs many classes. -->
+    <test.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.jvm>
+    <!-- Tests of clusters wait for half of their time, so two cores have room for three. -->
+    <test.forks>3</test.forks>
+    <!-- Long tests that kill, pause and partition processes. Only the profile "drills" runs them. -->
+    <test.drills>**/NemesisTest.java, **/LeaderKilledAtEachStepTest.java, **/ReplacedLeaderReadsTest.java, **/CrashIT.java, **/FailoverIT.java</test.drills>
 
     <archunit.version>1.5.0</archunit.version>
     <awssdk.version>2.31.78</awssdk.version>
@@ -57,10 +64,13 @@
     <fabric8.version>7.5.2</fabric8.version>
     <commonmark.version>0.33.0</commonmark.version>
     <cron-utils.version>9.2.1</cron-utils.version>
+    <!-- The last one that runs on a JDK 17. -->
+    <errorprone.version>2.42.0</errorprone.version>
     <grpc.version>1.83.1</grpc.version>
     <!-- The one that this grpc-netty is built with. -->
     <netty.version>4.2.15.Final</netty.version>
     <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <hash4j.version>0.31.0</hash4j.version>
     <httpclient5.version>5.5.1</httpclient5.version>
     <jackson.version>2.22.4</jackson.version>
@@ -483,7 +493,7 @@
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <arg>-Xlint:all,-processing,-serial,-try</arg>
+              <arg>-Xlint:${javac.lint}</arg>
             </compilerArgs>
           </configuration>
         </plugin>
@@ -496,7 +506,15 @@
               <include>**/*Test.java</include>
               <include>**/*Properties.java</include>
             </includes>
-            <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${test.jvm.options}</argLine>
+            <excludes>
+              <exclude>**/*$*</exclude>
+              <exclude>${test.drills}</exclude>
+            </excludes>
+            <forkCount>${test.forks}</forkCount>
+            <argLine>${test.jvm} -Dmoorage.test.speedUp=4 ${test.jvm.options}</argLine>
+            <properties>
+              <configurationParameters>junit.jupiter.extensions.autodetection.enabled = true</configurationParameters>
+            </properties>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -505,7 +523,15 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.5.6</version>
           <configuration>
-            <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${test.jvm.options}</argLine>
+            <excludes>
+              <exclude>**/*$*</exclude>
+              <exclude>${test.drills}</exclude>
+            </excludes>
+            <forkCount>${test.forks}</forkCount>
+            <argLine>${test.jvm} ${test.jvm.options}</argLine>
+            <properties>
+              <configurationParameters>junit.jupiter.extensions.autodetection.enabled = true</configurationParameters>
+            </properties>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <executions>
@@ -633,6 +659,122 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Error Prone on all new files, NullAway on new main files. Every warning fails the build. -->
+      <id>checkers</id>
+      <activation>
+        <!-- Error Prone uses the compiler's internals, so it works only on the JDKs that it knows. -->
+        <jdk>[17,26)</jdk>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <properties>
+        <!-- javac's own warnings cannot be limited to new files. -->
+        <javac.lint>none</javac.lint>
+        <errorprone.options>-XepExcludedPaths:.*/(target/generated-.*|(${exempt.java})[.]java)</errorprone.options>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>properties-maven-plugin</artifactId>
+            <version>1.3.1</version>
+            <executions>
+              <execution>
+                <id>exempt-files</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>read-project-properties</goal>
+                </goals>
+                <configuration>
+                  <files>
+                    <file>${maven.multiModuleProjectDirectory}/.mvn/exempt-files.properties</file>
+                  </files>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <showWarnings>true</showWarnings>
+                  <failOnWarning>true</failOnWarning>
+                  <compilerArgs combine.children="append">
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-Xplugin:ErrorProne ${errorprone.options} -XepOpt:NullAway:OnlyNullMarked=true -Xep:RequireExplicitNullMarking:ERROR</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths combine.children="append">
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${errorprone.version}</version>
+                    </path>
+                    <path>
+                      <groupId>com.uber.nullaway</groupId>
+                      <artifactId>nullaway</artifactId>
+                      <version>${nullaway.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <showWarnings>true</showWarnings>
+                  <failOnWarning>true</failOnWarning>
+                  <compilerArgs combine.children="append">
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-Xplugin:ErrorProne ${errorprone.options}</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths combine.children="append">
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${errorprone.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Runs the long fault drills, and no other test. -->
+      <id>drills</id>
+      <properties>
+        <test.forks>1</test.forks>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skipTests>true</skipTests>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <includes>
+                <include>${test.drills}</include>
+              </includes>
+              <excludes combine.self="override"/>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <id>image</id>
       <modules>
