@@ -3,6 +3,7 @@ package io.moorage.node.disk;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SystemFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -89,7 +90,7 @@ public final class StorageDirectory implements AutoCloseable {
             return new StorageDirectory(root, identity, lock);
         } catch (IOException e) {
             closeQuietly(lock);
-            throw new UnusableException("storage directory " + root + " cannot be used: " + e, e);
+            throw new UnusableException("storage directory " + root + " cannot be used: " + Reasons.of(e), e);
         } catch (UnusableException e) {
             closeQuietly(lock);
             throw e;
