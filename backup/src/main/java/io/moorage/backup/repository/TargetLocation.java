@@ -1,8 +1,8 @@
 package io.moorage.backup.repository;
 
+import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.tls.CaCertificates;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Base64;
@@ -101,7 +101,7 @@ public record TargetLocation(
         for (Credential credential : Credential.values()) {
             Optional.ofNullable(data)
                     .map(entries -> entries.get(credential.entry))
-                    .map(value -> new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8).strip())
+                    .map(value -> UserText.value(Base64.getDecoder().decode(value)))
                     .filter(value -> !value.isEmpty())
                     .ifPresent(value -> credentials.put(credential, value));
         }

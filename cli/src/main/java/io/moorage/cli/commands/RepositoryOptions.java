@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.RepositoryException;
+import io.moorage.backup.repository.SavedPassword;
 import io.moorage.backup.repository.TargetLocation;
 import io.moorage.backup.repository.TargetLocation.Addressing;
 import io.moorage.backup.repository.TargetLocation.Credential;
@@ -12,6 +13,7 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.localkubernetes.server.PrivateFiles;
+import io.moorage.protocol.config.UserText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -85,14 +87,14 @@ final class RepositoryOptions {
         return keyFile == null ? session.dataDirectory().resolve(KEY_FILE) : keyFile;
     }
 
-    private String password(Session session) throws IOException {
+    private SavedPassword password(Session session) throws IOException {
         Path file = keyFile(session);
         if (!Files.exists(file)) {
             throw Failure.usage(
                     "there is no file " + file + " with the password of the backups; name it with --key-file."
                             + " For backups of a local cluster it is " + KEY_FILE + " in that cluster's directory");
         }
-        return Files.readString(file).strip();
+        return new SavedPassword(UserText.readBytes(file));
     }
 
     /** Writes a new password to the default file, if there is none. */
@@ -105,6 +107,9 @@ final class RepositoryOptions {
             PrivateFiles.replace(file, text.getBytes(StandardCharsets.UTF_8));
             session.info("the backups are encrypted with the password in " + file
                     + "; keep a copy elsewhere: without it, they cannot be decrypted");
+        } else if (Files.isRegularFile(file) && UserText.read(file).isBlank()) {
+            // Reading also refuses what is not text: restic would take another password from it.
+            throw Failure.usage(file + " is empty; write the password of the backups into it");
         }
     }
 
@@ -116,7 +121,7 @@ final class RepositoryOptions {
                 .withAddressing(addressing())
                 .withIdentity(true);
         try {
-            Repository repository = Repository.open(location, password(session), access);
+            Repository repository = password(session).open(location, access);
             repository.damagedMetadata().ifPresent(session::warn);
             return repository;
         } catch (RepositoryException e) {
@@ -134,8 +139,8 @@ final class RepositoryOptions {
                 values.put(
                         credential,
                         credential == Credential.CA_CERTIFICATES || credential == Credential.SERVICE_ACCOUNT_KEY
-                                ? Files.readString(
-                                        session.file(credential.variable()).orElseThrow())
+                                ? UserText.decodeLeniently(UserText.readBytes(
+                                        session.file(credential.variable()).orElseThrow()))
                                 : value.get());
             }
         }
@@ -156,7 +161,8 @@ final class RepositoryOptions {
         ObjectNode secret =
                 JsonNodeFactory.instance.objectNode().put("apiVersion", "v1").put("kind", "Secret");
         secret.putObject("metadata").put("name", secretName(command));
-        ObjectNode data = secret.putObject("data").put("key", base64(password(session)));
+        ObjectNode data = secret.putObject("data")
+                .put("key", Base64.getEncoder().encodeToString(password(session).secretValue()));
         credentials(session).forEach((credential, value) -> data.put(credential.entry(), base64(value)));
         return secret;
     }

@@ -6,6 +6,7 @@ import io.moorage.backup.repository.ColdTargets;
 import io.moorage.backup.repository.IdentityGrants;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.RepositoryException;
+import io.moorage.backup.repository.SavedPassword;
 import io.moorage.backup.repository.TargetLocation;
 import io.moorage.backup.repository.TargetLocation.Addressing;
 import io.moorage.backup.repository.TargetLocation.Credential;
@@ -17,7 +18,6 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.crds.TierTypes;
 import io.moorage.protocol.ColdPlaces;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
@@ -45,10 +45,11 @@ public final class RepositoryAccess {
 
     /** @throws RepositoryException if there is none, or a Secret or an entry of it is missing */
     Repository open(String namespace, BackupRepository spec, Repository.Access access) throws IOException {
-        return Repository.open(location(namespace, spec), password(namespace, spec), access);
+        TargetLocation location = location(namespace, spec);
+        return password(namespace, spec).open(location, access);
     }
 
-    private String password(String namespace, BackupRepository spec) throws RepositoryException {
+    private SavedPassword password(String namespace, BackupRepository spec) throws RepositoryException {
         return require(secret(namespace, spec.keySecretRef()), "key");
     }
 
@@ -131,14 +132,14 @@ public final class RepositoryAccess {
         return secret;
     }
 
-    private static Optional<String> find(Secret secret, String entry) {
+    private static Optional<SavedPassword> find(Secret secret, String entry) {
         return Optional.ofNullable(secret.getData())
                 .map(data -> data.get(entry))
-                .map(value -> new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8).strip())
+                .map(value -> new SavedPassword(Base64.getDecoder().decode(value)))
                 .filter(value -> !value.isEmpty());
     }
 
-    private static String require(Secret secret, String entry) throws RepositoryException {
+    private static SavedPassword require(Secret secret, String entry) throws RepositoryException {
         return find(secret, entry)
                 .orElseThrow(() -> new RepositoryException(
                         "Secret " + secret.getMetadata().getName() + " has no entry '" + entry + "'; add it"));
