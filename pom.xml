@@ -670,8 +670,8 @@
         </property>
       </activation>
       <properties>
-        <!-- javac's own warnings cannot be limited to new files. -->
-        <javac.lint>none</javac.lint>
+        <!-- javac's own warnings cannot be limited to new files. "none" would silence Error Prone's too. -->
+        <javac.lint>-options,-removal</javac.lint>
         <errorprone.options>-XepExcludedPaths:.*/(target/generated-.*|(${exempt.java})[.]java)</errorprone.options>
       </properties>
       <build>
