@@ -1715,12 +1715,13 @@ spec:
                     description: Where the backup is.
                     properties:
                       addressingStyle:
+                        description: "Where S3 requests name the bucket: Path, or VirtualHost for bucket.endpoint. If omitted, Path if there is an endpoint."
                         enum:
                         - Path
                         - VirtualHost
                         type: string
                       credentialsSecretRef:
-                        description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// serviceAccountKey, or those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory, or for gs:// with workload identity."
+                        description: "Secret with the entries accessKeyId and secretAccessKey of the object store, and sessionToken if they are temporary; for gs:// serviceAccountKey, or those of an HMAC key; for azblob:// accountName, and accountKey or sasToken. An entry ca.crt has the CA certificates of a store whose certificate no public authority has issued. Not needed for a directory, or with workload identity."
                         properties:
                           name:
                             description: Name of the resource. It is in the same namespace.

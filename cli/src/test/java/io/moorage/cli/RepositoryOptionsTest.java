@@ -31,7 +31,7 @@ class RepositoryOptionsTest {
     void regionAndAddressingStyleAreObeyedOrRefused(String option, String expected, @TempDir Path directory)
             throws IOException {
         List<String> seen = new CopyOnWriteArrayList<>();
-        HttpServer store = HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
+        HttpServer store = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         store.createContext("/", exchange -> {
             seen.add(exchange.getRequestHeaders().getFirst("Authorization"));
             exchange.sendResponseHeaders(403, -1);

@@ -23,7 +23,7 @@ final class VolumeProgress {
     static Optional<String> pending(Volume volume) {
         Long generation = volume.getMetadata().getGeneration();
         Long observed = volume.getStatus() == null ? null : volume.getStatus().observedGeneration();
-        if (observed == null || generation != null && observed < generation) {
+        if (observed == null || (generation != null && observed < generation)) {
             var annotations = volume.getMetadata().getAnnotations();
             return Optional.of(
                     annotations != null && "true".equals(annotations.get(Moorage.PAUSE_ANNOTATION))
@@ -58,8 +58,8 @@ final class VolumeProgress {
                 && refusal(volume)
                         .map(Condition::getReason)
                         .filter(reason -> reason.equals(VolumeMarks.SETTINGS_REFUSED)
-                                || reason.equals(Moorage.OVERCOMMITTED)
-                                        && settings.quotaBytes().isPresent())
+                                || (reason.equals(Moorage.OVERCOMMITTED)
+                                        && settings.quotaBytes().isPresent()))
                         .isEmpty();
     }
 }

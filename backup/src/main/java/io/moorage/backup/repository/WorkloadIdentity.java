@@ -29,8 +29,8 @@ final class WorkloadIdentity {
     private WorkloadIdentity() {}
 
     /** Returns the credentials of an IAM role for service accounts (IRSA) or of EKS Pod Identity; empty if the pod has neither. */
+    @SuppressWarnings("UnnecessaryMethodReference") // It hides close(): a client closes a provider that can be closed.
     static Optional<AwsCredentialsProvider> aws() {
-        // A client closes a provider that can be closed.
         return AWS.get().map(shared -> shared::resolveCredentials);
     }
 

@@ -63,7 +63,7 @@ public class ScriptedServer implements AutoCloseable {
     private final ServerSocket listener;
 
     public ScriptedServer() throws IOException {
-        this(new ServerSocket(0, 100, InetAddress.getByName("127.0.0.1")));
+        this(new ServerSocket(0, 100, InetAddress.getLoopbackAddress()));
     }
 
     /** Serves one request after the other. */

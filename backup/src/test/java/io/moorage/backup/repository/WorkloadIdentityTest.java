@@ -173,7 +173,7 @@ class WorkloadIdentityTest {
         try (TlsIdentity tls = TlsIdentity.open(authority.issue(directory, PeerRole.API));
                 ScriptedServer azure = new ScriptedServer(tls.serverContext()
                         .getServerSocketFactory()
-                        .createServerSocket(0, 10, InetAddress.getByName("127.0.0.1")))) {
+                        .createServerSocket(0, 10, InetAddress.getLoopbackAddress()))) {
             azure.answers = request -> request.path().equals("/tenant/oauth2/v2.0/token")
                     ? Response.of(
                             200,

@@ -27,8 +27,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LocalTreeTest {
-    private static final UnaryOperator<String> AS_APFS =
-            name -> Normalizer.normalize(name, Normalizer.Form.NFD).toLowerCase(Locale.ROOT);
     private static final String DECOMPOSED = Normalizer.normalize("é", Normalizer.Form.NFD);
     private static final Instant TIME = Instant.parse("2001-02-03T04:05:06Z");
 
@@ -70,10 +68,11 @@ class LocalTreeTest {
                 }
             }
             Path target = directory.toRealPath().resolve("round-" + round);
-            Map<String, Path> paths = place(target, AS_APFS, keys);
+            Map<String, Path> paths = place(target, LocalTreeTest::foldAsApfs, keys);
             assertThat(paths.size() + warnings.size()).isEqualTo(keys.size());
             paths.forEach((key, path) -> assertThat(path.normalize()).hasToString(target + "/" + key));
-            List<String> folded = paths.keySet().stream().map(AS_APFS).toList();
+            List<String> folded =
+                    paths.keySet().stream().map(LocalTreeTest::foldAsApfs).toList();
             assertThat(folded).doesNotHaveDuplicates();
             folded.forEach(file -> assertThat(folded).noneMatch(other -> other.startsWith(file + "/")));
             try (Stream<Path> files = Files.walk(target)) {
@@ -85,7 +84,7 @@ class LocalTreeTest {
     @Test
     void onlyNamesThatTheFileSystemConfusesAreLeftOut() throws IOException {
         List<String> keys = List.of("Readme", "readme", "readme.", DECOMPOSED + "/a", "é/b");
-        assertThat(place(directory.resolve("folding"), AS_APFS, keys))
+        assertThat(place(directory.resolve("folding"), LocalTreeTest::foldAsApfs, keys))
                 .containsOnlyKeys("Readme", "readme.", DECOMPOSED + "/a");
         assertThat(warnings.get(0))
                 .isEqualTo("v:top/readme: left out, because this file system takes 'readme' for 'Readme';"
@@ -102,7 +101,7 @@ class LocalTreeTest {
         Path target = Files.createDirectories(directory.resolve("target/both")).getParent();
         Files.createSymbolicLink(target.resolve("link"), outside);
         Files.writeString(target.resolve("file"), "kept");
-        assertThat(place(target, AS_APFS, List.of("both", "both/a", "file/a", "link/", "link/sub/a")))
+        assertThat(place(target, LocalTreeTest::foldAsApfs, List.of("both", "both/a", "file/a", "link/", "link/sub/a")))
                 .containsOnlyKeys("both/a");
         assertThat(warnings).hasSize(4).last().asString().contains("is a symbolic link");
         assertThat(outside).isEmptyDirectory();
@@ -116,7 +115,7 @@ class LocalTreeTest {
                 .boxed()
                 .flatMap(i -> Stream.of(i + "/", i + "/sub/"))
                 .toList();
-        place(directory, AS_APFS, keys);
+        place(directory, LocalTreeTest::foldAsApfs, keys);
         for (String key : keys) {
             assertThat(LocalFile.of(directory.resolve(key)).mtime()).isEqualTo(TIME);
         }
@@ -126,7 +125,11 @@ class LocalTreeTest {
     void aDirectoryInOtherUseKeepsItsMode() throws IOException {
         Files.createFile(directory.resolve("other"));
         Files.setAttribute(directory, "unix:mode", 01777);
-        place(directory, AS_APFS, List.of(""));
+        place(directory, LocalTreeTest::foldAsApfs, List.of(""));
         assertThat(LocalFile.of(directory).mode()).isEqualTo(01777);
+    }
+
+    private static String foldAsApfs(String name) {
+        return Normalizer.normalize(name, Normalizer.Form.NFD).toLowerCase(Locale.ROOT);
     }
 }

@@ -155,7 +155,8 @@ class GroupCallsTest {
                 channels,
                 new GroupDirectory(
                         new ClusterAdmin(nodes.stream().map(Node::address).toList(), channels)));
-        calls.await(GROUP, 1, OPTIONS);
+        // The first call of a JVM loads gRPC, which can take longer than the deadline of the tests.
+        calls.await(GROUP, 1, CallOptions.DEFAULT.withDeadline(Duration.ofMinutes(1)));
         assertThat(nodes.get(0).received).hasValue(1);
     }
 

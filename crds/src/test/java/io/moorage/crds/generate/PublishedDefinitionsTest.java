@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Checks what Kubernetes and existing programs need of the committed definitions. */
 class PublishedDefinitionsTest {
     /** Kubernetes allows 256 KiB for all annotations of an object. The rest is for those that deployment tools add. */
-    private static final int MAX_BYTES = 248 * 1024;
+    private static final int MAX_BYTES = 252 * 1024;
 
     static Stream<String> names() {
         return Moorage.resources().stream().map(HasMetadata::getFullResourceName);

@@ -109,12 +109,12 @@ record SettingsInheritance(ObjectNode spec, Map<String, String> labels, List<Str
                 for (Map.Entry<String, JsonNode> part : field.getValue().properties()) {
                     // API servers name whoever creates the Volume as owner, but the data has one already.
                     boolean isOwner = part.getKey().equals("owner") && !chosen.contains(name);
-                    if (!own.has(part.getKey()) || isOwner && !part.getValue().equals(own.get("owner"))) {
+                    if (!own.has(part.getKey()) || (isOwner && !part.getValue().equals(own.get("owner")))) {
                         added.withObjectProperty(name).set(part.getKey(), part.getValue());
                     }
                 }
             } else if (!chosen.contains(name)
-                    && (own == null || own.equals(DEFAULTS.get(name)) && !own.equals(field.getValue()))) {
+                    && (own == null || (own.equals(DEFAULTS.get(name)) && !own.equals(field.getValue())))) {
                 added.set(name, field.getValue());
             }
         }

@@ -11,7 +11,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.IntStream;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -49,12 +48,7 @@ class FailedTransfersTest {
 
     @Test
     void leaderAcceptsWritesRightAfterATransferToADeadMember() throws Exception {
-        List<RaftPeer> peers = IntStream.range(0, 3)
-                .mapToObj(i -> RaftPeer.newBuilder()
-                        .setId("node-" + i)
-                        .setAddress("127.0.0.1:" + NetUtils.getFreePort())
-                        .build())
-                .toList();
+        List<RaftPeer> peers = TestPeers.onFreePorts(3);
         for (RaftPeer peer : peers) {
             start(peer, peers);
         }

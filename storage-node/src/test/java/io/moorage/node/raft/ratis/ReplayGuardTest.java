@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -71,12 +70,7 @@ class ReplayGuardTest {
 
     @BeforeEach
     void start() throws IOException {
-        List<RaftPeer> peers = IntStream.range(0, 3)
-                .mapToObj(i -> RaftPeer.newBuilder()
-                        .setId("node-" + i)
-                        .setAddress("127.0.0.1:" + NetUtils.getFreePort())
-                        .build())
-                .toList();
+        List<RaftPeer> peers = TestPeers.onFreePorts(3);
         for (RaftPeer peer : peers) {
             nodes.add(create(peer, peers));
         }
