@@ -30,6 +30,7 @@ nav:
       - tutorial/kubernetes.md
   - How to:
       - how-to/run-on-kubernetes.md
+      - how-to/upgrade.md
       - how-to/encrypt-a-volume.md
       - how-to/save-space.md
       - how-to/go-back-in-time.md
