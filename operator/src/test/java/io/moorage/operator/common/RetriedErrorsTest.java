@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.read.ListAppender;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
@@ -77,6 +78,7 @@ class RetriedErrorsTest {
     private static boolean isLogged(ListAppender<ILoggingEvent> log, String error) {
         return Arrays.stream(log.list.toArray(new ILoggingEvent[0]))
                 .filter(event -> event != null && event.getThrowableProxy() != null)
-                .anyMatch(event -> event.getThrowableProxy().getMessage().contains(error));
+                .anyMatch(event ->
+                        ThrowableProxyUtil.asString(event.getThrowableProxy()).contains(error));
     }
 }

@@ -92,7 +92,8 @@ class HelmTest {
                 "--set",
                 "definitions.apply=false,watchAllNamespaces=true");
         assertThat(rendered.code()).as(rendered.text()).isZero();
-        String expected = HEADER + rendered.text();
+        // Helm 4 keeps blank lines at the end of a document, and Helm 3 drops them.
+        String expected = HEADER + rendered.text().replaceAll("\n+(\n---\n|\n\\z)", "$1");
         if (Boolean.getBoolean("moorage.refresh")) {
             Files.writeString(OPERATOR, expected);
         }

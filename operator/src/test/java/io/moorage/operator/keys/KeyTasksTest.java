@@ -29,6 +29,7 @@ import io.moorage.crds.VolumeSpec.Encryption;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.crds.VolumeStatusBuilder;
 import io.moorage.operator.common.EventRecorder;
+import io.moorage.operator.common.GroupIds;
 import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.DataKey;
@@ -75,7 +76,7 @@ class KeyTasksTest {
     private final KeyTasks tasks =
             new KeyTasks(kubernetes.client(), new EventRecorder(kubernetes.client(), () -> now), () -> now);
     private final StorageCluster cluster = kubernetes.cluster("c", 3);
-    private GroupId group = GroupId.random();
+    private GroupId group = ownGroup("first");
     private InProcessCluster nodes;
     private long volumeId;
 
@@ -263,6 +264,13 @@ class KeyTasksTest {
         }
         round();
         assertThat(group().keys().ring().getRevision()).isEqualTo(revision);
+    }
+
+    /** Only the volume's own group is encrypted in place; from any other it would migrate. */
+    private static GroupId ownGroup(String uid) {
+        Volume volume = new Volume();
+        volume.setMetadata(new ObjectMetaBuilder().withUid(uid).build());
+        return GroupIds.ofUid(volume);
     }
 
     private void start(int count) throws Exception {
