@@ -39,8 +39,8 @@
     <test.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.jvm>
     <!-- Tests of clusters wait for half of their time, so two cores have room for three. -->
     <test.forks>3</test.forks>
-    <!-- Long tests that kill, pause and partition processes. Only the profile "drills" runs them. -->
-    <test.drills>**/NemesisTest.java, **/LeaderKilledAtEachStepTest.java, **/ReplacedLeaderReadsTest.java, **/CrashIT.java, **/FailoverIT.java</test.drills>
+    <!-- Long tests that kill processes, cut links and break disks. Only the profile "drills" runs them. -->
+    <test.drills>**/NemesisTest.java, **/LeaderKilledAtEachStepTest.java, **/ReplacedLeaderReadsTest.java, **/DeliberateBugsTest.java, **/CrashIT.java, **/FailoverIT.java, **/RecoverCommandIT.java, **/TourIT.java, **/NodeFailureTest.java, **/GroupRecoveryTest.java, **/ReplicaRemovalTest.java, **/DataGroupsTest.java, **/SecondSiteTest.java, **/ClockSkewTest.java, **/TornWriteTest.java, **/FullDiskTest.java, **/DiskErrorTest.java, **/ScrubTest.java</test.drills>
 
     <archunit.version>1.5.0</archunit.version>
     <awssdk.version>2.31.78</awssdk.version>
@@ -751,7 +751,7 @@
       <!-- Runs the long fault drills, and no other test. -->
       <id>drills</id>
       <properties>
-        <test.forks>1</test.forks>
+        <test.forks>2</test.forks>
       </properties>
       <build>
         <plugins>

@@ -95,7 +95,8 @@ class FullDiskTest {
             cluster.close();
         }
         for (int node = 0; node < 3; node++) {
-            run("umount", directory.resolve("node-" + node).toString());
+            // Ratis may still have a log file open whose last write failed.
+            run("umount", "--lazy", directory.resolve("node-" + node).toString());
         }
     }
 

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.conscrypt.Conscrypt;
 
 /** Signs tokens as an OpenID Connect provider or a Kubernetes cluster does, and publishes its keys. Thread-safe. */
 public final class TestIssuer {
@@ -51,6 +52,8 @@ public final class TestIssuer {
     public void rotateKey() {
         try {
             key = new RSAKeyGenerator(KEY_BITS)
+                    // Without the optimizing compiler, Java's own generator takes seconds for a key.
+                    .provider(Conscrypt.isAvailable() ? Conscrypt.newProvider() : null)
                     .keyIDFromThumbprint(true)
                     .algorithm(JWSAlgorithm.RS256)
                     .generate();
