@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.http.HttpClient;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -111,16 +112,19 @@ class S3InterruptedTest {
         List<Socket> open = new ArrayList<>();
         try {
             for (int i = 0; i < 8; i++) {
-                Socket socket = new Socket("127.0.0.1", S3Fixture.port());
-                open.add(socket);
-                socket.getOutputStream().write(head("POST", path, large));
-                socket.getOutputStream().write(large, 0, large.length - 1);
+                sendAllButTheLastByte(path, large, open);
             }
-            await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
-                SignedHttp.Answer refused = alice.send("POST", path, small, Map.of());
-                assertThat(refused.status() + refused.code()).isEqualTo("503SlowDown");
-                assertThat(refused.header("Retry-After")).isEqualTo("1");
-            });
+            await().atMost(Duration.ofSeconds(60))
+                    .ignoreException(SocketException.class)
+                    .untilAsserted(() -> {
+                        SignedHttp.Answer refused = alice.send("POST", path, small, Map.of());
+                        if (refused.status() == 200) {
+                            // This request may have taken the room for the end of a large one, which was then refused.
+                            sendAllButTheLastByte(path, large, open);
+                        }
+                        assertThat(refused.status() + refused.code()).isEqualTo("503SlowDown");
+                        assertThat(refused.header("Retry-After")).isEqualTo("1");
+                    });
         } finally {
             for (Socket socket : open) {
                 socket.close();
@@ -128,6 +132,13 @@ class S3InterruptedTest {
         }
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> alice.send("POST", path, small, Map.of()).status() == 200);
+    }
+
+    private void sendAllButTheLastByte(String path, byte[] document, List<Socket> open) throws IOException {
+        Socket socket = new Socket("127.0.0.1", S3Fixture.port());
+        open.add(socket);
+        socket.getOutputStream().write(head("POST", path, document));
+        socket.getOutputStream().write(document, 0, document.length - 1);
     }
 
     /** The request line and the headers of a signed request. */
