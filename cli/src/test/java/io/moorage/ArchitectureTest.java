@@ -6,6 +6,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
@@ -24,8 +25,18 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Dependencies between modules and packages, as docs/architecture.md describes them. */
-@AnalyzeClasses(packages = "io.moorage", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(
+        packages = "io.moorage",
+        importOptions = {ImportOption.DoNotIncludeTests.class, ArchitectureTest.WithoutProtobuf.class})
 class ArchitectureTest {
+    /** Generated classes cannot break a rule, and take most of the time to read. Dependencies on them still count. */
+    static final class WithoutProtobuf implements ImportOption {
+        @Override
+        public boolean includes(Location location) {
+            return !location.contains("/io/moorage/protocol/v1/");
+        }
+    }
+
     private static final String PACKAGE_INFO = "package-info.java";
     private static final String PROTOCOL = "protocol";
     private static final String CRDS = "crds";

@@ -2,7 +2,6 @@ package io.moorage.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -37,6 +36,7 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIf;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -263,7 +263,7 @@ class CliTest {
     }
 
     @Test
-    void keyOfALocalClusterIsSentToThisMachineOnly() throws Exception {
+    void keyOfALocalClusterIsSentToThisMachine() throws Exception {
         environment.put("MOORAGE_DATA", directory.toString());
         credentials("credentials");
         assertThat(moorage("volume", "ls")).isZero();
@@ -272,11 +272,19 @@ class CliTest {
         Files.writeString(directory.resolve("cluster.json"), "{}");
         assertThat(moorage("volume", "ls")).isZero();
         assertThat(authorization).as("a forwarded port, or the cluster itself").startsWith("Basic ");
+    }
 
+    static boolean hasOnlyLoopback() throws IOException {
+        return InetAddress.getLocalHost().isLoopbackAddress();
+    }
+
+    @Test
+    @DisabledIf(value = "hasOnlyLoopback", disabledReason = "this machine has no other address than loopback")
+    void keyOfALocalClusterIsNotSentToOtherAddresses() throws Exception {
+        environment.put("MOORAGE_DATA", directory.toString());
+        credentials("credentials");
+        Files.writeString(directory.resolve("cluster.json"), "{}");
         InetAddress address = InetAddress.getLocalHost();
-        assumeThat(address.isLoopbackAddress())
-                .as("this machine has another address than loopback")
-                .isFalse();
         HttpServer other = HttpServer.create(new InetSocketAddress(address, 0), 0);
         other.createContext("/", this::handle);
         other.start();
