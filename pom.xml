@@ -39,8 +39,8 @@
     <test.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.jvm>
     <!-- Tests of clusters wait for half of their time, so two cores have room for three. -->
     <test.forks>3</test.forks>
-    <!-- Long tests that kill processes, cut links and break disks. Only the profile "drills" runs them. -->
-    <test.drills>**/NemesisTest.java, **/LeaderKilledAtEachStepTest.java, **/ReplacedLeaderReadsTest.java, **/DeliberateBugsTest.java, **/CrashIT.java, **/FailoverIT.java, **/RecoverCommandIT.java, **/TourIT.java, **/NodeFailureTest.java, **/GroupRecoveryTest.java, **/ReplicaRemovalTest.java, **/DataGroupsTest.java, **/SecondSiteTest.java, **/ClockSkewTest.java, **/TornWriteTest.java, **/FullDiskTest.java, **/DiskErrorTest.java, **/ScrubTest.java</test.drills>
+    <!-- Long tests that kill processes, cut links and break disks. Only the profile "drills" runs them, and the *IT. -->
+    <test.drills>**/NemesisTest.java, **/LeaderKilledAtEachStepTest.java, **/ReplacedLeaderReadsTest.java, **/DeliberateBugsTest.java, **/NodeFailureTest.java, **/GroupRecoveryTest.java, **/ReplicaRemovalTest.java, **/DataGroupsTest.java, **/SecondSiteTest.java, **/ClockSkewTest.java, **/TornWriteTest.java, **/FullDiskTest.java, **/DiskErrorTest.java, **/ScrubTest.java</test.drills>
 
     <archunit.version>1.5.0</archunit.version>
     <awssdk.version>2.31.78</awssdk.version>
@@ -524,10 +524,10 @@
           <version>3.5.6</version>
           <configuration>
             <excludes>
-              <exclude>**/*$*</exclude>
-              <exclude>${test.drills}</exclude>
+              <exclude>**/*IT.java</exclude>
             </excludes>
-            <forkCount>${test.forks}</forkCount>
+            <!-- Each of them starts a local cluster, which needs both cores. -->
+            <forkCount>1</forkCount>
             <argLine>${test.jvm} ${test.jvm.options}</argLine>
             <properties>
               <configurationParameters>junit.jupiter.extensions.autodetection.enabled = true</configurationParameters>
@@ -748,7 +748,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Runs the long fault drills, and no other test. -->
+      <!-- Runs the long fault drills and the tests of a local cluster, and no other test. -->
       <id>drills</id>
       <properties>
         <test.forks>2</test.forks>
@@ -759,16 +759,16 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
-              <skipTests>true</skipTests>
+              <includes>
+                <include>${test.drills}</include>
+              </includes>
+              <excludes combine.self="override"/>
             </configuration>
           </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
-              <includes>
-                <include>${test.drills}</include>
-              </includes>
               <excludes combine.self="override"/>
             </configuration>
           </plugin>
