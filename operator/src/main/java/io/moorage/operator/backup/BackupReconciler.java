@@ -171,12 +171,12 @@ public final class BackupReconciler implements Reconciler<Backup> {
 
     private BackupStatus complete(Backup backup, BackupStatusBuilder status, Copied copied, Instant now) {
         VolumeBackup.Progress progress = copied.progress();
-        String size = ByteSize.format(progress.bytes());
+        String size = ByteSize.formatQuantity(progress.bytes());
         Explanation ready = new Explanation(
                 "Complete",
                 "backup " + copied.backup().id().substring(0, 8) + " has " + progress.entries()
                         + (progress.entries() == 1 ? " entry (" : " entries (") + size + "); "
-                        + ByteSize.format(progress.copiedBytes()) + " had changed and were read");
+                        + ByteSize.formatQuantity(progress.copiedBytes()) + " had changed and were read");
         List<String> unreadable = progress.unreadable();
         Explanation missing = new Explanation(
                 "FilesMissing",
@@ -254,8 +254,8 @@ public final class BackupReconciler implements Reconciler<Backup> {
                 version,
                 Quantity.getAmountInBytes(backup.getSpec().bytesPerSecond()).doubleValue(),
                 progress -> onProgress.accept(progress.entries() + " entries ("
-                        + ByteSize.format(progress.bytes()) + ") are listed so far, of which "
-                        + ByteSize.format(progress.copiedBytes()) + " were read"));
+                        + ByteSize.formatQuantity(progress.bytes()) + ") are listed so far, of which "
+                        + ByteSize.formatQuantity(progress.copiedBytes()) + " were read"));
         List<String> tags = new ArrayList<>(List.of(
                 StoredBackup.VERSION + "=" + version,
                 RepositoryMaintenance.VOLUME_UID_TAG + "="

@@ -181,7 +181,7 @@ public final class VolumeRestores {
     }
 
     private static String describe(VolumeRestore.Progress progress, StoredBackup backup) {
-        return progress.entries() + " entries (" + ByteSize.format(progress.bytes()) + ") of the backup of "
+        return progress.entries() + " entries (" + ByteSize.formatQuantity(progress.bytes()) + ") of the backup of "
                 + backup.at()
                 + backup.tag(VolumeBackup.MISSING)
                         .map(count -> ", which lacks " + count + " unreadable files")
