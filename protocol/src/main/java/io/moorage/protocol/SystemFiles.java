@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Files that file systems, file servers and desktops put into a directory by themselves. A new disk may have them, and some appear in
- * any directory at any time. They are nobody's data: a directory with nothing else is empty.
+ * any directory at any time. They hold no user data: a directory with nothing else is empty.
  */
 @NullMarked
 public final class SystemFiles {

@@ -50,7 +50,7 @@ final class KubernetesColdStores implements AutoCloseable {
                         "the Kubernetes API, which knows where it is, has not answered since this server started"));
         for (ColdStore store : TierTypes.storesOf(known)) {
             if (ColdPlaces.id(store.name(), store.url()).equals(id)) {
-                // Whoever may name a cold store also controls this pod, by spec.api.podTemplate.
+                // A user who may name a cold store also controls this pod, by spec.api.podTemplate.
                 return Optional.of(new TargetLocation(
                                 store.url(),
                                 Optional.ofNullable(store.endpoint()),

@@ -49,7 +49,7 @@ public record TargetLocation(
         return new TargetLocation(url, endpoint, region, credentials, style, mayUseIdentity);
     }
 
-    /** Allow it only if whoever chose this location controls this process, or has one of the {@link IdentityGrants}. */
+    /** Allow it only if the user who chose this location controls this process, or has one of the {@link IdentityGrants}. */
     public TargetLocation withIdentity(boolean isAllowed) {
         return new TargetLocation(url, endpoint, region, credentials, addressing, isAllowed);
     }

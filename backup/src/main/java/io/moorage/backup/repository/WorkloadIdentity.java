@@ -19,7 +19,7 @@ import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentia
  * The identity that EKS or AKS has given to this pod. Their webhooks describe it in environment variables, and the SDKs renew its tokens.
  * All targets share the credentials, so that a token is fetched once. {@link IdentityGrants} says who may use them.
  *
- * <p>The SDKs' default chains are not used: they would fall back to the identity of the machine, which nobody has granted to Moorage.
+ * <p>The SDKs' default chains are not used: they would fall back to the identity of the machine, which no administrator has granted to Moorage.
  */
 @NullMarked
 final class WorkloadIdentity {

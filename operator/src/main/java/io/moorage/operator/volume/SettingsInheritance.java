@@ -107,7 +107,7 @@ record SettingsInheritance(ObjectNode spec, Map<String, String> labels, List<Str
             JsonNode own = present.get(name);
             if (own != null && COMPOSITE.contains(name)) {
                 for (Map.Entry<String, JsonNode> part : field.getValue().properties()) {
-                    // API servers name whoever creates the Volume as owner, but the data has one already.
+                    // API servers name the creator of the Volume as owner, but the data has one already.
                     boolean isOwner = part.getKey().equals("owner") && !chosen.contains(name);
                     if (!own.has(part.getKey()) || (isOwner && !part.getValue().equals(own.get("owner")))) {
                         added.withObjectProperty(name).set(part.getKey(), part.getValue());
