@@ -1,11 +1,13 @@
 package io.moorage.it;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.Resource;
@@ -29,10 +31,17 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Access keys of StorageUser resources and their Secrets, as an API server reads them. */
@@ -96,6 +105,44 @@ class KubernetesUsersTest {
                 kubernetes.start();
             }
             connection.client().close();
+        }
+    }
+
+    @Test
+    void concurrentRequestsShareOneReadOfTheSecret() throws Exception {
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try (MockKubernetes kubernetes = new MockKubernetes();
+                KubernetesClient client = kubernetes.client();
+                KubernetesUsers users = new KubernetesUsers(new KubernetesConnection(client, NAMESPACE, "local"))) {
+            user(client, "ann", "local", Instant.now());
+            users.start();
+            await().atMost(Duration.ofSeconds(60))
+                    .ignoreExceptions()
+                    .until(() -> users.byName("ann").isPresent());
+            Secret first =
+                    client.secrets().inNamespace(NAMESPACE).list().getItems().get(0);
+            first.getData().put("secretAccessKey", Base64.getEncoder().encodeToString("first read".getBytes(UTF_8)));
+            kubernetes
+                    .server()
+                    .expect()
+                    .get()
+                    .delay(300, TimeUnit.MILLISECONDS)
+                    .withPath("/api/v1/namespaces/" + NAMESPACE + "/secrets/"
+                            + first.getMetadata().getName())
+                    .andReturn(200, first)
+                    .once();
+
+            CyclicBarrier together = new CyclicBarrier(16);
+            Callable<String> request = () -> {
+                together.await();
+                return users.find("ID-ann").orElseThrow().secret();
+            };
+            assertThat(threads.invokeAll(Collections.nCopies(together.getParties(), request)))
+                    .extracting(Future::get)
+                    .filteredOn("first read"::equals)
+                    .hasSizeGreaterThan(1);
+        } finally {
+            threads.shutdown();
         }
     }
 

@@ -2,6 +2,7 @@ package io.moorage.api.kubernetes;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
@@ -33,6 +34,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -53,6 +57,9 @@ public final class KubernetesUsers implements Users, AutoCloseable {
     private final SharedIndexInformer<StorageUser> users;
     private final Cache<String, AccessKey> fresh =
             Caffeine.newBuilder().expireAfterWrite(MAX_AGE).maximumSize(10_000).build();
+    /** Running reads of Secrets by access key id. All requests of a busy key miss {@link #fresh} at the same moment. */
+    private final Map<String, FutureTask<Optional<Secret>>> reading = new ConcurrentHashMap<>();
+
     private final Cache<String, AccessKey> known =
             Caffeine.newBuilder().maximumSize(10_000).build();
 
@@ -99,7 +106,8 @@ public final class KubernetesUsers implements Users, AutoCloseable {
             return Optional.empty();
         }
         try {
-            Optional<AccessKey> found = secret(owner.get()).flatMap(secret -> key(owner.get(), secret, accessKeyId));
+            Optional<AccessKey> found =
+                    sharedSecret(owner.get(), accessKeyId).flatMap(secret -> key(owner.get(), secret, accessKeyId));
             found.ifPresentOrElse(
                     key -> {
                         fresh.put(accessKeyId, key);
@@ -138,6 +146,22 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                 || accessKeyId.equals(status.formerAccessKeyId())
                         && status.formerExpirationTime() != null
                         && Instant.now().isBefore(Instant.parse(status.formerExpirationTime()));
+    }
+
+    /** Reads a user's Secret, or waits for the running read for the same access key. */
+    private Optional<Secret> sharedSecret(StorageUser user, String accessKeyId) {
+        FutureTask<Optional<Secret>> own = new FutureTask<>(() -> secret(user));
+        FutureTask<Optional<Secret>> read = reading.computeIfAbsent(accessKeyId, id -> own);
+        if (read == own) {
+            own.run();
+            reading.remove(accessKeyId);
+        }
+        try {
+            return Uninterruptibles.getUninterruptibly(read);
+        } catch (ExecutionException e) {
+            Throwables.throwIfUnchecked(e.getCause());
+            throw new IllegalStateException(e);
+        }
     }
 
     private Optional<Secret> secret(StorageUser user) {
