@@ -19,7 +19,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A machine that loses power closes no connections, and its pod starts again at another address. Ratis sends no
  * keep-alive pings, so it would use the dead connections until TCP gives up after about 15 minutes:
- * {@code docs/upstream/ratis-keeps-dead-connections.md}. Not thread-safe.
+ * {@code docs/upstream/ratis-keeps-dead-connections.md}.
+ *
+ * <p>The first address of a name that had none counts as new, too. After all pods were killed, gRPC would otherwise look the name up again
+ * only at the end of its back-off. Not thread-safe.
  */
 public final class PeerAddressWatch {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAddressWatch.class);
@@ -52,11 +55,12 @@ public final class PeerAddressWatch {
                 List<InetAddress> current = List.of(resolver.resolve(host));
                 List<InetAddress> former = addresses.put(peer.getId(), current);
                 if (former != null && Collections.disjoint(former, current)) {
-                    LOG.info("node {} has moved from {} to {}; reconnecting", peer.getId(), former, current);
+                    LOG.info("node {} has the new address {}; reconnecting", peer.getId(), current);
                     reconnect.accept(peer.getId());
                 }
             } catch (UnknownHostException e) {
                 // An outage of DNS must not close working connections.
+                addresses.putIfAbsent(peer.getId(), List.of());
                 LOG.debug("{} has no address", host);
             }
         }

@@ -46,4 +46,14 @@ class PeerAddressWatchTest {
         runWith(Map.of("node-a", "127.0.0.2"));
         assertThat(reconnected).isEmpty();
     }
+
+    @Test
+    void reconnectsWhenAPodThatStartsLaterGetsItsFirstAddress() {
+        runWith(Map.of());
+        runWith(Map.of());
+        assertThat(reconnected).isEmpty();
+        runWith(Map.of("node-a", "127.0.0.2"));
+        runWith(Map.of("node-a", "127.0.0.2"));
+        assertThat(reconnected).containsExactly(peer.getId());
+    }
 }
