@@ -59,7 +59,7 @@ public final class UploadCompletion {
     private static final long MIN_PART_BYTES = 5L << 20;
     private static final int MAX_DOCUMENT_BYTES = 4 << 20;
     private static final int PAGE = 1000;
-    private static final String UPLOAD_ID = StoredObject.UPLOAD_ID;
+
     /** Children of a Part element. */
     private static final String[] PART_ELEMENTS = Stream.concat(
                     Stream.of("PartNumber", "ETag"),
@@ -115,7 +115,7 @@ public final class UploadCompletion {
         WriteTarget target = WriteTarget.of(exchange, bucket, true);
         List<MetadataItem> attributes = new ArrayList<>(upload.objectAttributes());
         attributes.add(StoredObject.item(StoredObject.CONTENT_FACTS, facts.encode()));
-        attributes.add(StoredObject.item(UPLOAD_ID, upload.id()));
+        attributes.add(StoredObject.item(StoredObject.UPLOAD_ID, upload.id()));
         upload.encryption()
                 .ifPresent(
                         info -> attributes.add(info.withSizes(facts.partSizes()).attribute()));
@@ -149,8 +149,9 @@ public final class UploadCompletion {
         String id = exchange.query("uploadId").orElse("");
         try {
             return Optional.of(ObjectLookup.find(bucket, exchange.key(), Optional.empty()))
-                    .filter(object ->
-                            object.attribute(UPLOAD_ID).filter(id::equals).isPresent());
+                    .filter(object -> object.attribute(StoredObject.UPLOAD_ID)
+                            .filter(id::equals)
+                            .isPresent());
         } catch (S3Exception e) {
             // There is no object.
             return Optional.empty();

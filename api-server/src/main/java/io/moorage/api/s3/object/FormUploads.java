@@ -37,8 +37,6 @@ import java.util.TreeMap;
  * the signed policy and what a PutObject has in its headers. Thread-safe.
  */
 public final class FormUploads {
-    private static final String FILE_NAME = PostPolicy.FILE_NAME;
-
     private final S3Signatures signatures;
     private final Authorization authorization;
     private final ObjectEncryption encryption;
@@ -61,7 +59,7 @@ public final class FormUploads {
         Principal principal =
                 signatures.verifyForm(form.fields(), exchange.http().client());
         Map<String, String> fields = new TreeMap<>(form.fields());
-        fields.replaceAll((name, value) -> value.replace(FILE_NAME, form.fileName()));
+        fields.replaceAll((name, value) -> value.replace(PostPolicy.FILE_NAME, form.fileName()));
         String key = fields.getOrDefault("key", "");
         if (key.isEmpty()) {
             throw new S3Exception(S3ErrorCode.USER_KEY_MUST_BE_SPECIFIED);

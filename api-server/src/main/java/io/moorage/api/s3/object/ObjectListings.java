@@ -179,7 +179,7 @@ public final class ObjectListings {
         if (versionId.isEmpty()) {
             return 0;
         }
-        if (versionId.equals(StoredObject.NULL_VERSION)) {
+        if (versionId.equals(ObjectKeys.NULL_VERSION)) {
             return bucket.store()
                     .versions()
                     .find(key, VersionedStore.nullVersion(), bucket.options())

@@ -67,10 +67,8 @@ public record StoredObject(Entry entry) {
         STORED_HEADERS.put("Expires", "s3.expires");
     }
 
-    /** Version id of an object that was written while versioning was not enabled. */
-    static final String NULL_VERSION = ObjectKeys.NULL_VERSION;
-
     static final String STANDARD = ObjectRecords.STANDARD;
+
     static final String MD5 = "md5";
 
     public static MetadataItem item(String name, String value) {
@@ -131,7 +129,7 @@ public record StoredObject(Entry entry) {
     }
 
     public String versionId() {
-        return entry.getVersioned() ? Long.toUnsignedString(entry.getVersion()) : NULL_VERSION;
+        return entry.getVersioned() ? Long.toUnsignedString(entry.getVersion()) : ObjectKeys.NULL_VERSION;
     }
 
     /** The version id for responses; empty if versioning was never enabled for the bucket. */

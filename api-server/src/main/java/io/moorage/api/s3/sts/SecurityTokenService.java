@@ -66,8 +66,7 @@ public final class SecurityTokenService {
 
     private static final Set<String> ACTIONS = Set.of("AssumeRoleWithWebIdentity", "AssumeRole", "GetCallerIdentity");
     private static final String VERSION = "2011-06-15";
-    private static final String ACCOUNT = Owner.ACCOUNT;
-    private static final Pattern ROLE = Pattern.compile("arn:aws:iam::" + ACCOUNT + ":role/([a-z0-9.-]{1,253})");
+    private static final Pattern ROLE = Pattern.compile("arn:aws:iam::" + Owner.ACCOUNT + ":role/([a-z0-9.-]{1,253})");
     private static final Pattern SESSION_NAME = Pattern.compile("[A-Za-z0-9_+=,.@-]{2,64}");
     private static final int MIN_SECONDS = 900;
     private static final int MAX_SECONDS = 43_200;
@@ -225,7 +224,8 @@ public final class SecurityTokenService {
         AccessKey key = signer(http, head, body);
         // MinIO's clients send neither.
         parameters.putIfAbsent(
-                ROLE_ARN, "arn:aws:iam::" + ACCOUNT + ":role/" + key.user().name());
+                ROLE_ARN,
+                "arn:aws:iam::" + Owner.ACCOUNT + ":role/" + key.user().name());
         parameters.putIfAbsent(ROLE_SESSION_NAME, "session");
         String sessionName = sessionName(parameters);
         Duration asked = duration(parameters);
@@ -258,12 +258,12 @@ public final class SecurityTokenService {
             xml.text(
                     "Arn",
                     session.map(SecurityTokenService::arn)
-                            .orElse("arn:aws:iam::" + ACCOUNT + ":user/"
+                            .orElse("arn:aws:iam::" + Owner.ACCOUNT + ":user/"
                                     + key.user().name()));
             xml.text(
                     "UserId",
                     session.map(SecurityTokenService::roleId).orElse(key.user().name()));
-            xml.text("Account", ACCOUNT);
+            xml.text("Account", Owner.ACCOUNT);
         };
     }
 
@@ -320,7 +320,7 @@ public final class SecurityTokenService {
     }
 
     private static String arn(Session session) {
-        return "arn:aws:sts::" + ACCOUNT + ":assumed-role/"
+        return "arn:aws:sts::" + Owner.ACCOUNT + ":assumed-role/"
                 + session.key().user().name() + "/" + session.name();
     }
 
@@ -346,8 +346,8 @@ public final class SecurityTokenService {
         String arn = required(parameters, ROLE_ARN);
         Matcher matcher = ROLE.matcher(arn);
         if (!matcher.matches()) {
-            throw StsException.validation(
-                    "RoleArn '" + arn + "' must be arn:aws:iam::" + ACCOUNT + ":role/ and the name of a StorageUser");
+            throw StsException.validation("RoleArn '" + arn + "' must be arn:aws:iam::" + Owner.ACCOUNT
+                    + ":role/ and the name of a StorageUser");
         }
         return matcher.group(1);
     }
