@@ -57,6 +57,9 @@ public final class PercentCoding {
 
     private static String decode(String raw, boolean plusIsSpace) {
         byte[] in = raw.getBytes(StandardCharsets.UTF_8);
+        if (in.length == raw.length() && raw.indexOf('%') < 0 && raw.indexOf('+') < 0) {
+            return new String(in, StandardCharsets.US_ASCII);
+        }
         byte[] out = new byte[in.length];
         int length = 0;
         for (int i = 0; i < in.length; i++) {

@@ -23,10 +23,12 @@ public final class ObjectRecords {
     private ObjectRecords() {}
 
     public static Optional<String> attribute(Entry entry, String name) {
-        return entry.getAttributesList().stream()
-                .filter(item -> item.getName().equals(name))
-                .map(MetadataItem::getValue)
-                .findFirst();
+        for (MetadataItem item : entry.getAttributesList()) {
+            if (item.getName().equals(name)) {
+                return Optional.of(item.getValue());
+            }
+        }
+        return Optional.empty();
     }
 
     public static Map<String, String> tags(Entry entry) {

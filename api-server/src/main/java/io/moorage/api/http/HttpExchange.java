@@ -138,7 +138,7 @@ public final class HttpExchange {
      */
     public OutputStream responseStream(long length) throws IOException {
         allowance.beginResponse(length, isGet());
-        return allowance.pace(context.res().getOutputStream());
+        return allowance.pace(Listener.responseBody(context));
     }
 
     /** Applies the rate limits to a response that the handler has left in memory, which Javalin would send at once. */

@@ -3,16 +3,21 @@ package io.moorage.api.http;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
+import io.javalin.http.Context;
 import io.javalin.util.JavalinException;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.config.IpRange;
 import io.moorage.api.limits.RequestSlots;
 import io.moorage.protocol.tls.TlsIdentity;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.ee10.servlet.HttpOutput;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpHeader;
@@ -45,6 +50,9 @@ public final class Listener {
     private static final int MAX_HEADER_BYTES = 16 * 1024;
     /** Additional room for a token of 20,000 characters, in Authorization or in the query of an STS request. */
     private static final int MAX_TOKEN_BYTES = 24 * 1024;
+
+    private static final int BUFFER_BYTES = 64 * 1024;
+    private static final int MAX_WRITE_BYTES = 256 * 1024;
 
     /** Bounds for the size of a pool of platform threads. */
     private static final int MIN_POOL_SIZE = 400;
@@ -99,6 +107,27 @@ public final class Listener {
         });
     }
 
+    /**
+     * Returns the body of a response. Jetty cuts arrays into writes of its buffer's size, but sends a ByteBuffer with one system call. That
+     * needs a temporary buffer of the same size for each platform thread, so it is only done with virtual threads.
+     */
+    static OutputStream responseBody(Context context) throws IOException {
+        OutputStream body = context.res().getOutputStream();
+        if (!VIRTUAL_THREADS || !(body instanceof HttpOutput jetty)) {
+            return body;
+        }
+        return new FilterOutputStream(body) {
+            @Override
+            public void write(byte[] source, int offset, int length) throws IOException {
+                if (length > BUFFER_BYTES && length <= MAX_WRITE_BYTES) {
+                    jetty.write(ByteBuffer.wrap(source, offset, length));
+                } else {
+                    jetty.write(source, offset, length);
+                }
+            }
+        };
+    }
+
     /** Stops accepting requests, waits up to {@code server.shutdown-seconds} for the running ones, then aborts them. */
     public static void stop(Javalin javalin) {
         try {
@@ -138,7 +167,7 @@ public final class Listener {
         http.addCustomizer((request, responseHeaders) -> checkHeaderSize(request));
         http.setSendServerVersion(false);
         http.setSendDateHeader(true);
-        http.setOutputBufferSize(64 * 1024);
+        http.setOutputBufferSize(BUFFER_BYTES);
         // Otherwise Jetty replaces known Content-Types by its own spelling, which breaks S3 signatures.
         http.setHeaderCacheCaseSensitive(true);
         HttpConnectionFactory factory = new HttpConnectionFactory(http);

@@ -30,15 +30,16 @@ import io.moorage.api.s3.website.Websites;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.Principal;
+import io.moorage.cli.Failure;
 import io.moorage.client.MoorageException;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -74,7 +75,6 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
     private final SecurityTokenService sts;
     private final List<String> domains;
     private final RequestPipeline pipeline;
-    private final SecureRandom random = new SecureRandom();
 
     S3FrontEnd(
             S3Routes routes,
@@ -158,7 +158,7 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
     @Override
     public String assignRequestId(Context context) {
         byte[] drawn = new byte[24];
-        random.nextBytes(drawn);
+        ThreadLocalRandom.current().nextBytes(drawn);
         String id = HexFormat.of().withUpperCase().formatHex(drawn, 0, 8);
         context.header("x-amz-request-id", id);
         context.header(S3Exception.HOST_ID, Base64.getEncoder().encodeToString(drawn));

@@ -1,5 +1,6 @@
 package io.moorage.api.s3.auth;
 
+import com.google.common.base.Suppliers;
 import io.moorage.api.s3.auth.SignatureV4.Scope;
 import io.moorage.api.s3.body.Payload.ChunkVerifier;
 import io.moorage.api.s3.http.S3ErrorCode;
@@ -8,6 +9,7 @@ import io.moorage.protocol.BulkCrypto;
 import io.moorage.protocol.Hashes;
 import java.security.MessageDigest;
 import java.util.HexFormat;
+import java.util.function.Supplier;
 
 /**
  * Verifies the signatures of an aws-chunked body (Amazon S3 API reference, "Transferring payload in multiple chunks").
@@ -17,7 +19,10 @@ import java.util.HexFormat;
 final class ChunkSignatures implements ChunkVerifier {
     private final byte[] signingKey;
     private final String timestampAndScope;
-    private final MessageDigest chunk = BulkCrypto.sha256();
+
+    /** Most bodies have no chunks, and a native digest is expensive to create. */
+    private final Supplier<MessageDigest> chunk = Suppliers.memoize(BulkCrypto::sha256);
+
     private String previous;
 
     /** @param requestSignature signature of the request's headers */
@@ -29,12 +34,12 @@ final class ChunkSignatures implements ChunkVerifier {
 
     @Override
     public void update(byte[] bytes, int offset, int length) {
-        chunk.update(bytes, offset, length);
+        chunk.get().update(bytes, offset, length);
     }
 
     @Override
     public void endOfChunk(String signature) {
-        String hash = HexFormat.of().formatHex(chunk.digest());
+        String hash = HexFormat.of().formatHex(chunk.get().digest());
         verify(
                 "AWS4-HMAC-SHA256-PAYLOAD\n" + timestampAndScope + previous + "\n" + SignatureV4.SHA256_OF_EMPTY_BODY
                         + "\n" + hash,

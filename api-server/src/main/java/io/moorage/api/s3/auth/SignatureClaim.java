@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * The fields of a signature as a request states them; nothing is verified yet. They are in the Authorization header
@@ -38,6 +39,7 @@ record SignatureClaim(
     private static final String EXPIRES = "X-Amz-Expires";
     private static final List<String> REQUIRED_PARAMETERS =
             List.of(ALGORITHM, "X-Amz-Credential", SIGNATURE_PARAMETER, "X-Amz-Date", "X-Amz-SignedHeaders", EXPIRES);
+    private static final Pattern SECONDS = Pattern.compile("-?\\d{1,18}");
     private static final long MAX_EXPIRES_SECONDS = 7 * 24 * 3600;
 
     private static final String EXPECTED_CREDENTIAL =
@@ -146,7 +148,7 @@ record SignatureClaim(
     }
 
     private static long expiresSeconds(String text) {
-        if (!text.matches("-?\\d{1,18}")) {
+        if (!SECONDS.matcher(text).matches()) {
             throw malformedQuery("X-Amz-Expires should be a number");
         }
         long seconds = Long.parseLong(text);

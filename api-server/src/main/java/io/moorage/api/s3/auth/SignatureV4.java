@@ -11,7 +11,9 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The calculations of AWS Signature Version 4 (Amazon S3 API reference, "Authenticating requests"). Pure functions. */
@@ -20,8 +22,12 @@ final class SignatureV4 {
     static final String SHA256_OF_EMPTY_BODY = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
     private static final String SCOPE_END = "aws4_request";
+    private static final Pattern DAY = Pattern.compile("\\d{8}");
     private static final DateTimeFormatter TIMESTAMP =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+    /** A busy server gets the same timestamp many times in a row, and parsing it costs as much as an HMAC. */
+    private static volatile Map.Entry<String, Instant> lastParsed = Map.entry("19700101T000000Z", Instant.EPOCH);
 
     private SignatureV4() {}
 
@@ -39,7 +45,9 @@ final class SignatureV4 {
         static Optional<Credential> parse(String text) {
             String[] parts = text.split("/", -1);
             int n = parts.length;
-            if (n < 5 || !parts[n - 1].equals(SCOPE_END) || !parts[n - 4].matches("\\d{8}")) {
+            if (n < 5
+                    || !parts[n - 1].equals(SCOPE_END)
+                    || !DAY.matcher(parts[n - 4]).matches()) {
                 return Optional.empty();
             }
             String accessKeyId = String.join("/", Arrays.asList(parts).subList(0, n - 4));
@@ -56,7 +64,12 @@ final class SignatureV4 {
 
     /** @throws java.time.DateTimeException if the text is not of the form 20130524T000000Z */
     static Instant parseTimestamp(String timestamp) {
-        return TIMESTAMP.parse(timestamp, Instant::from);
+        Map.Entry<String, Instant> parsed = lastParsed;
+        if (!parsed.getKey().equals(timestamp)) {
+            parsed = Map.entry(timestamp, TIMESTAMP.parse(timestamp, Instant::from));
+            lastParsed = parsed;
+        }
+        return parsed.getValue();
     }
 
     static byte[] signingKey(String secret, Scope scope) {

@@ -1,5 +1,7 @@
 package io.moorage.api.s3.auth;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.moorage.api.http.ClientConnection;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.auth.SignatureV4.Credential;
@@ -57,6 +59,11 @@ public final class SignatureV4Verifier {
     private static final String SECURITY_TOKEN_PARAMETER = "X-Amz-Security-Token";
 
     private static final String CONTENT_SHA256 = "x-amz-content-sha256";
+    private static final String CREDENTIAL_FIELD = "Credential=";
+    private static final int MAX_SIGNING_KEYS = 10_000;
+
+    /** The client chooses the region, which is a part of the name. */
+    private static final int MAX_CACHED_NAME_LENGTH = 256;
 
     /**
      * Result of verifying a request's signature.
@@ -77,6 +84,12 @@ public final class SignatureV4Verifier {
     private final List<String> mounts;
     private final FailedLogins failures;
     private final SessionTokens sessions;
+
+    /** By scope and secret. Deriving one takes four HMACs, and verifying a request with it takes one. */
+    private final Cache<String, byte[]> signingKeys = Caffeine.newBuilder()
+            .maximumSize(MAX_SIGNING_KEYS)
+            .executor(Runnable::run)
+            .build();
 
     /**
      * @param keys finds an access key by its id; called for every signed request
@@ -105,14 +118,19 @@ public final class SignatureV4Verifier {
                 .first("Authorization")
                 .or(() -> head.query().first("X-Amz-Credential"))
                 .orElse("");
-        String id = key.replaceFirst("^.*Credential=", "").replaceFirst("/.*$", "");
-        return guarded(client, id, () -> verify(head));
+        int field = key.lastIndexOf(CREDENTIAL_FIELD);
+        String credential = field < 0 ? key : key.substring(field + CREDENTIAL_FIELD.length());
+        return guarded(client, beforeSlash(credential), () -> verify(head));
     }
 
     /** As {@link #verify(RequestHead, ClientConnection)}, for {@link #verifyForm(Map)}. */
     public Principal verifyForm(Map<String, String> fields, ClientConnection client) {
-        String id = fields.getOrDefault("x-amz-credential", "").replaceFirst("/.*$", "");
-        return guarded(client, id, () -> verifyForm(fields));
+        return guarded(client, beforeSlash(fields.getOrDefault("x-amz-credential", "")), () -> verifyForm(fields));
+    }
+
+    private static String beforeSlash(String credential) {
+        int slash = credential.indexOf('/');
+        return slash < 0 ? credential : credential.substring(0, slash);
     }
 
     /**
@@ -267,12 +285,25 @@ public final class SignatureV4Verifier {
                 claim.isPresigned()
                         ? head.query().first(SECURITY_TOKEN_PARAMETER)
                         : head.headers().first(SECURITY_TOKEN));
-        byte[] signingKey =
-                SignatureV4.signingKey(signer.key().secret(), claim.credential().scope());
-        verifySignature(head, claim, signingKey, signedPayloads);
+        byte[] signingKey = verifiedKey(head, claim, signer.key().secret(), signedPayloads);
         ChunkSignatures chunks = new ChunkSignatures(
                 signingKey, claim.timestamp(), claim.credential().scope(), claim.signature());
         return new Authentication(signer.principal(), Payload.of(kind, contentSha256, Optional.of(chunks)));
+    }
+
+    /** Verifies the signature, and returns its key. Only such a key is cached, so that strangers cannot fill the cache. */
+    private byte[] verifiedKey(
+            RequestHead head, SignatureClaim claim, String secret, Collection<String> signedPayloads) {
+        String name = claim.credential().scope() + "/" + secret;
+        byte[] cached = signingKeys.getIfPresent(name);
+        byte[] signingKey = cached == null
+                ? SignatureV4.signingKey(secret, claim.credential().scope())
+                : cached;
+        verifySignature(head, claim, signingKey, signedPayloads);
+        if (cached == null && name.length() <= MAX_CACHED_NAME_LENGTH) {
+            signingKeys.put(name, signingKey);
+        }
+        return signingKey;
     }
 
     /** Host and all x-amz-* headers must be signed, so that a proxy cannot change them. */

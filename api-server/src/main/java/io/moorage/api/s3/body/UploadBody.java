@@ -14,6 +14,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -25,6 +26,7 @@ import java.util.stream.Collectors;
  * {@link IOException} if the connection breaks. Not thread-safe.
  */
 public final class UploadBody extends BulkInputStream {
+    private static final Pattern BYTE_COUNT = Pattern.compile("\\d{1,18}");
     private static final long UNKNOWN = -1;
     static final String ALGORITHM_OF_SDK = "x-amz-sdk-checksum-algorithm";
 
@@ -174,7 +176,7 @@ public final class UploadBody extends BulkInputStream {
 
     private static Optional<Long> byteCount(Headers headers, String name) {
         return headers.first(name).map(value -> {
-            if (!value.matches("\\d{1,18}")) {
+            if (!BYTE_COUNT.matcher(value).matches()) {
                 throw S3Exception.invalidArgument(name + " must be a number of bytes", name, value);
             }
             return Long.parseLong(value);

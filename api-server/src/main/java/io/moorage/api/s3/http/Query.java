@@ -63,10 +63,12 @@ public final class Query {
 
     /** The first value. Names are case-sensitive. */
     public Optional<String> first(String name) {
-        return parameters.stream()
-                .filter(parameter -> parameter.name().equals(name))
-                .map(Parameter::value)
-                .findFirst();
+        for (Parameter parameter : parameters) {
+            if (parameter.name().equals(name)) {
+                return Optional.of(parameter.value());
+            }
+        }
+        return Optional.empty();
     }
 
     /** Returns this query with another value for a parameter that it has. */
