@@ -19,6 +19,9 @@ public final class PosixMetadata {
     /** Metadata key of the mode: octal with a leading 0. */
     public static final String MODE = "mode";
 
+    /** Metadata key whose value "true" makes a file of a mountable volume a symbolic link. The content is its target. */
+    public static final String SYMLINK = "moorage-symlink";
+
     private static final Pattern FILE_MODE = Pattern.compile("0[0-7]{1,3}");
     private static final Pattern DIRECTORY_MODE = Pattern.compile("0[0-7]{1,4}");
 
@@ -38,5 +41,9 @@ public final class PosixMetadata {
         } catch (DateTimeException e) {
             return Optional.empty();
         }
+    }
+
+    public static boolean isSymlink(Map<String, String> metadata) {
+        return "true".equals(metadata.get(SYMLINK));
     }
 }

@@ -19,6 +19,9 @@ public final class StoreLimits {
     /** The first store format in which a volume can replace an extent that it has borrowed by a copy of its own. */
     public static final int SEPARATION_FORMAT = 10;
 
+    /** The first store format that has mountable volumes. */
+    public static final int TREE_FORMAT = 11;
+
     /** Fits a bucket name and an S3 key of 1024 bytes, and the longer keys of uploads under way. */
     public static final int MAX_KEY_BYTES = 1280;
 
@@ -116,6 +119,21 @@ public final class StoreLimits {
     public static final int MAX_LEASE_KEYS = 10_000;
 
     public static final int MAX_EXPIRE_LEASES = 1000;
+
+    /** Bytes that one call of a mount reads or writes. */
+    public static final int MAX_MOUNT_IO_BYTES = 32 << 20;
+
+    /** Ranges that one call of a mount writes. */
+    public static final int MAX_WRITE_RANGES = 1024;
+
+    /** Entries that a mount renames with a directory. The group applies nothing else meanwhile. */
+    public static final int MAX_MOVED_BY_MOUNT = 10_000;
+
+    /** Extents that one command compacts. */
+    public static final int MAX_COMPACTED_EXTENTS = 10_000;
+
+    /** Inline bytes that the answer to a read of a range carries. */
+    public static final int MAX_CARRIED_BYTES = 4 << 20;
 
     /** Age at which an upload can no longer be committed, because its extents may have been freed as orphans. */
     public static final Duration MAX_UPLOAD_TIME = Duration.ofHours(12);

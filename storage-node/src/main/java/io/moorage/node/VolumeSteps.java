@@ -4,6 +4,7 @@ import io.moorage.node.disk.DiskSpace;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.GroupStore;
+import io.moorage.protocol.v1.BuildTree;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ContinueClone;
 import io.moorage.protocol.v1.ContinueRestore;
@@ -18,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes the steps of unfinished clones and running restores, in the groups that this node leads. A group has one step in flight, so
+ * Proposes the steps of unfinished clones, running restores and unbuilt trees, in the groups that this node leads. A group has one step in flight, so
  * other commands wait for one step at most. Its volumes take turns. Steps pause while the disk has used up most of its reserve. Thread-safe.
  */
 final class VolumeSteps {
@@ -91,6 +92,12 @@ final class VolumeSteps {
             due.add(Command.newBuilder()
                     .setVolumeId(volume)
                     .setContinueClone(ContinueClone.newBuilder().setLimit(CLONE_LIMIT))
+                    .build());
+        }
+        for (long volume : space.hasRoomForEntry() ? store.buildingVolumes() : List.<Long>of()) {
+            due.add(Command.newBuilder()
+                    .setVolumeId(volume)
+                    .setBuildTree(BuildTree.newBuilder().setLimit(CLONE_LIMIT))
                     .build());
         }
         return due;

@@ -275,7 +275,7 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
         private boolean add(Entry entry) {
             Entry.Builder incomplete = Entry.newBuilder();
             for (Extent extent : entry.getExtentsList()) {
-                if (!extent.getInline() && isMissing(extent)) {
+                if (!extent.getInline() && !extent.getHole() && isMissing(extent)) {
                     incomplete.addExtents(extent);
                 }
             }

@@ -34,6 +34,7 @@ import io.moorage.protocol.v1.ReadHistoryRequest;
 import io.moorage.protocol.v1.ReadHistoryResponse;
 import io.moorage.protocol.v1.ReadLeaseRequest;
 import io.moorage.protocol.v1.ReadLeaseResponse;
+import io.moorage.protocol.v1.ReadTreeRequest;
 import io.moorage.protocol.v1.StatRequest;
 import io.moorage.protocol.v1.StatResponse;
 import io.moorage.protocol.v1.StoreServiceGrpc;
@@ -97,6 +98,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                 case LIST_VERSIONS -> listVersions(call.getListVersions(), deadline);
                 case READ_HISTORY -> readHistory(call.getReadHistory(), deadline);
                 case EXPORT -> export(call.getExport(), deadline);
+                case READ_TREE -> readTree(call.getReadTree(), deadline);
                 case CALL_NOT_SET -> throw Refusal.invalid("this node does not know this kind of call; upgrade it");
             };
         } catch (RuntimeException e) {
@@ -159,6 +161,11 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                 command.getImportRecords().hasNext()
                         && !command.getImportRecords().getSealed();
             case TRANSACT -> takesSpace(command.getTransact());
+            case MOUNT ->
+                command.getMount().hasContent()
+                        || command.getMount().getCall().hasCreate()
+                        || command.getMount().getCall().getWrite().getFields().hasSetAttribute();
+            case COMPACT_FILE -> command.getCompactFile().hasContent();
             default -> false;
         };
     }
@@ -169,12 +176,22 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                 || command.hasContinueClone()
                 || command.hasImportRecords()
                 || command.getPut().getContent().hasInline()
-                || command.getAppend().getContent().hasInline();
+                || command.getAppend().getContent().hasInline()
+                || command.getMount().getContent().hasInline()
+                || command.getCompactFile().getContent().hasInline();
     }
 
     private static boolean takesSpace(Transact transact) {
         return Stream.concat(transact.getSuccessList().stream(), transact.getOtherwiseList().stream())
                 .anyMatch(operation -> operation.hasPut() || operation.hasIncrement());
+    }
+
+    private CompletableFuture<Answer.Builder> readTree(ReadTreeRequest request, long deadline) {
+        return read(
+                request.getGroupId(),
+                request.getConcern(),
+                deadline,
+                view -> Answer.newBuilder().setReadTree(view.readTree(request)));
     }
 
     private CompletableFuture<Answer.Builder> readLease(ReadLeaseRequest request, long deadline) {

@@ -61,6 +61,11 @@ final class ApplyContext {
     final HistoryWindow historyWindow;
     final CloneOperations clones;
     final Emigration emigration;
+    final FileTree tree;
+    final TreeBuild treeBuild;
+    final RangeLocks locks;
+    private final RangeWrites rangeWrites;
+    private final MountOperations mounts;
     private final HeldExtents heldExtents;
     private final CurrentEntries entries;
     private final EntryOperations entryOperations;
@@ -106,6 +111,11 @@ final class ApplyContext {
         this.largeRestore = new LargeRestore(this, restore, pins);
         this.clones = new CloneOperations(this, entries, pins);
         this.transactions = new TransactOperations(this, entries);
+        this.tree = new FileTree(this, entries);
+        this.treeBuild = new TreeBuild(this, entries);
+        this.locks = new RangeLocks(this);
+        this.rangeWrites = new RangeWrites(this, entries);
+        this.mounts = new MountOperations(this, entries, trees, rangeWrites);
     }
 
     /** Returns the position after this log entry, without its hash. */
@@ -132,6 +142,7 @@ final class ApplyContext {
             CommandValidator.checkKeyName(command);
         }
         largeRestore.checkAllowed(command);
+        tree.beginCommand(command);
         Result.Builder result = Result.newBuilder();
         switch (command.getOperationCase()) {
             case PUT -> result.setChange(entryOperations.put(volume(command), command.getPut()));
@@ -233,8 +244,15 @@ final class ApplyContext {
                 raiseFormat(command.getRaiseFormat().getFormat());
                 result.setDone(Done.getDefaultInstance());
             }
+            case MOUNT -> result.setMount(mounts.apply(volume(command), command.getMount()));
+            case BUILD_TREE -> result.setVolume(treeBuild.step(undeleted(command), command.getBuildTree()));
+            case COMPACT_FILE -> {
+                rangeWrites.compact(volume(command), command.getCompactFile());
+                result.setDone(Done.getDefaultInstance());
+            }
             case OPERATION_NOT_SET -> throw new AssertionError("the validator refuses it");
         }
+        tree.settle();
         return result;
     }
 
@@ -258,6 +276,7 @@ final class ApplyContext {
             }
             format = next;
             volumes.all().forEach(historyWindow::applySpec);
+            volumes.all().forEach(treeBuild::applySpec);
             transaction.put(Family.META, Keys.FORMAT, GroupStore.formatRecord(next));
         }
     }

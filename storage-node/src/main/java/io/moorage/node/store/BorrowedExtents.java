@@ -56,6 +56,9 @@ final class BorrowedExtents {
 
     /** Adds a reference from one volume to an extent that another one refers to. */
     void borrow(VolumeState borrower, VolumeState from, Extent extent) {
+        if (extent.getHole()) {
+            return;
+        }
         if (isKnown(borrower, extent)) {
             references.add(borrower, extent);
             return;

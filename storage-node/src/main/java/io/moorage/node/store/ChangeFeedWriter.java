@@ -160,6 +160,7 @@ final class ChangeFeedWriter {
                 change.setContent(now.getExtents(0));
             }
         }
+        context.tree.describe(volume, old, now, change);
         context.transaction.put(
                 Family.CHANGES,
                 Keys.change(volume.id, context.version, nextOrdinal++),

@@ -88,6 +88,7 @@ final class CloneOperations {
         }
         VolumeState clone = context.volumes.create(context, start.getSpec(), progress.build());
         pins.pinSourceOf(clone);
+        context.treeBuild.inherit(clone, source);
         if (clone.isUsableClone) {
             clone.entries = progress.getEntriesLeft();
             clone.logicalBytes = progress.getBytesLeft();

@@ -44,6 +44,7 @@ final class ComposeOperation {
         checkBounds(compose, parts, size);
         volume.checkQuota(old == null && !Keys.isHidden(key) ? 1 : 0, entries.growth(volume, key, old, size) - freed);
         entries.checkReplaceable(volume, key, compose.getKey(), old);
+        context.tree.checkPlace(volume, compose.getKey(), old);
         ObjectLocks.checkFuture(compose.getLock().getMode(), compose.getLock().getRetainUntilMs(), context.timeMs);
         present.forEach((name, entry) -> entries.checkReplaceable(volume, Keys.utf8(name), name, entry));
 
@@ -53,6 +54,9 @@ final class ComposeOperation {
                 .addAllAttributes(compose.getAttributesList());
         if (compose.hasLock()) {
             entry.setLock(compose.getLock());
+        }
+        if (compose.hasPosix()) {
+            entry.setPosix(compose.getPosix());
         }
         parts.forEach(part -> entry.addAllExtents(part.getExtentsList()));
         deleteParts(volume, compose, present);

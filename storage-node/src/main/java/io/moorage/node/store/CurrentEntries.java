@@ -128,17 +128,33 @@ final class CurrentEntries {
      * @return the entry as it was stored; after a deletion the delete marker that it left, or null
      */
     Entry replace(VolumeState volume, byte[] key, Entry old, Entry now, Cause cause) {
-        Entry stored = store(volume, key, old, now);
+        return replace(volume, key, old, now, cause, false);
+    }
+
+    /**
+     * Like {@link #replace}, but the caller keeps the references of the old entry, to pass them on or release them. So a change of a long
+     * file counts only the extents that differ.
+     */
+    Entry replaceKeepingReferences(VolumeState volume, byte[] key, Entry old, Entry now, Cause cause) {
+        return replace(volume, key, old, now, cause, true);
+    }
+
+    private Entry replace(VolumeState volume, byte[] key, Entry old, Entry now, Cause cause, boolean keepsReferences) {
+        if (now == null && context.tree.defersRemoval(volume, key, old, cause)) {
+            return null;
+        }
+        Entry next = now == null ? null : context.tree.adopt(volume, key, old, now, cause);
+        Entry stored = store(volume, key, old, next, keepsReferences);
         boolean marker = now == null && stored != null;
         publish(volume, key, old, now == null ? null : stored, marker ? cause.withDeleteMarker() : cause);
         return stored;
     }
 
-    private Entry store(VolumeState volume, byte[] key, Entry old, Entry now) {
+    private Entry store(VolumeState volume, byte[] key, Entry old, Entry now, boolean keepsReferences) {
         context.clones.take(volume, key);
         VersioningState state = volume.versioning(key, context.format());
         if (old != null) {
-            retire(volume, key, old, VolumeState.keeps(state, old));
+            retire(volume, key, old, VolumeState.keeps(state, old), keepsReferences);
         }
         if (state == VersioningState.VERSIONING_STATE_SUSPENDED) {
             Entry nullVersion = noncurrent.nullVersion(volume, key);
@@ -211,7 +227,7 @@ final class CurrentEntries {
         context.clones.take(volume, key);
         retire(volume, key, old, false);
         context.transaction.delete(Family.HEAD, Keys.entry(volume.id, key));
-        Entry now = promoteNewest(volume, key);
+        Entry now = promoteNewest(volume, key, old);
         publish(volume, key, old, now, now == null ? Cause.DELETED : Cause.RESTORED);
         return now;
     }
@@ -274,18 +290,18 @@ final class CurrentEntries {
      * @return the current entry after that, or null
      */
     Entry promote(VolumeState volume, byte[] key) {
-        Entry now = promoteNewest(volume, key);
+        Entry now = promoteNewest(volume, key, null);
         publish(volume, key, null, now, Cause.RESTORED);
         return now;
     }
 
-    private Entry promoteNewest(VolumeState volume, byte[] key) {
+    private Entry promoteNewest(VolumeState volume, byte[] key, Entry removed) {
         Entry newest = noncurrent.newest(volume, key);
         if (newest == null || newest.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER) {
             return null;
         }
         noncurrent.remove(volume, key, newest);
-        Entry promoted = newest.toBuilder()
+        Entry promoted = context.tree.adopt(volume, key, removed, newest, Cause.RESTORED).toBuilder()
                 .setCurrentSince(context.version)
                 .clearReplacedAtMs()
                 .build();
@@ -304,6 +320,10 @@ final class CurrentEntries {
      * current entry.
      */
     private void retire(VolumeState volume, byte[] key, Entry old, boolean versioned) {
+        retire(volume, key, old, versioned, false);
+    }
+
+    private void retire(VolumeState volume, byte[] key, Entry old, boolean versioned, boolean keepsReferences) {
         boolean pinned = volume.isPinned(currentSince(old), context.version, context.leaseMs);
         if (pinned) {
             addHistory(volume, key, currentSince(old), old);
@@ -318,10 +338,12 @@ final class CurrentEntries {
                             .setReplacedAtMs(context.timeMs)
                             .build());
         }
-        if (pinned && versioned) {
-            references.addAll(volume, old);
-        } else if (!pinned && !versioned) {
+        int holders = (pinned ? 1 : 0) + (versioned ? 1 : 0) + (keepsReferences ? 1 : 0);
+        if (holders == 0) {
             references.releaseAll(volume, old);
+        }
+        for (int i = 1; i < holders; i++) {
+            references.addAll(volume, old);
         }
         count(volume, key, -1, -old.getSize());
     }
@@ -350,8 +372,9 @@ final class CurrentEntries {
         }
     }
 
-    /** Updates the keys of the leases, the change feed and the addition record. */
+    /** Updates the tree, the keys of the leases, the change feed and the addition record. */
     private void publish(VolumeState volume, byte[] key, Entry old, Entry now, Cause cause) {
+        context.tree.changed(volume, key, old, now);
         if (old != null || now != null) {
             context.leases.moveKey(
                     context.transaction,

@@ -47,6 +47,7 @@ final class EntryOperations {
         long size = sizeOf(put.getContent());
         entries.checkQuota(volume, key, old, size);
         entries.checkReplaceable(volume, key, put.getKey(), old);
+        context.tree.checkPlace(volume, put.getKey(), old);
         ObjectLocks.checkFuture(put.getLock().getMode(), put.getLock().getRetainUntilMs(), context.timeMs);
 
         EntryChange.Builder change = EntryChange.newBuilder().setReplaced(old != null);
@@ -59,6 +60,9 @@ final class EntryOperations {
                 .addAllAttributes(put.getAttributesList());
         if (put.hasLock()) {
             entry.setLock(put.getLock());
+        }
+        if (put.hasPosix()) {
+            entry.setPosix(put.getPosix());
         }
         addContent(volume, put.getContent(), Keys.isHidden(key), entry);
         Entry stored = entries.replace(volume, key, old, entry.build(), Cause.PUT);
@@ -76,6 +80,7 @@ final class EntryOperations {
         long size = (old == null ? 0 : old.getSize()) + sizeOf(append.getContent());
         entries.checkQuota(volume, key, old, size);
         entries.checkReplaceable(volume, key, append.getKey(), old);
+        context.tree.checkPlace(volume, append.getKey(), old);
         int extents = (old == null ? 0 : old.getExtentsCount())
                 + (append.getContent().hasStored()
                         ? append.getContent().getStored().getExtentsCount()
@@ -100,6 +105,7 @@ final class EntryOperations {
         } else {
             entry = old.toBuilder().clearLock();
             clearDigests(entry);
+            FileFields.noteForeignWrite(entry, context.timeMs);
             entries.shareExtents(volume, key, old);
             if (!coalesce(volume, entry, append.getContent())) {
                 addContent(volume, append.getContent(), true, entry);
@@ -159,6 +165,7 @@ final class EntryOperations {
         return extent.getIdHigh() == read.getIdHigh()
                 && (!extent.getInline() || extent.getIdLow() == read.getIdLow())
                 && extent.getInline() == read.getInline()
+                && extent.getHole() == read.getHole()
                 && extent.getOffset() == read.getOffset()
                 && extent.getLength() == read.getLength()
                 && extent.getCrc32C() == read.getCrc32C();
@@ -182,8 +189,14 @@ final class EntryOperations {
     EntryChange makeDirectory(VolumeState volume, MakeDirectory make) {
         byte[] key = KeyRules.directory(make.getKey(), context.hidden);
         Entry old = context.currentEntry(volume.id, key);
-        Preconditions.check(make.getPrecondition(), make.getKey(), old);
+        boolean isImplied = old != null && old.getImplied();
+        Preconditions.check(
+                make.getPrecondition(),
+                make.getKey(),
+                isImplied && make.getPrecondition().getMustNotExist() ? null : old);
         if (old != null
+                && !isImplied
+                && !make.hasPosix()
                 && make.getMetadataList().equals(old.getMetadataList())
                 && make.getAttributesList().equals(old.getAttributesList())
                 && make.getContentType().equals(old.getContentType())) {
@@ -191,9 +204,13 @@ final class EntryOperations {
         }
         entries.checkQuota(volume, key, old, 0);
         entries.checkReplaceable(volume, key, make.getKey(), old);
+        context.tree.checkPlace(volume, make.getKey(), old);
         Entry.Builder entry = context.newEntry(EntryKind.ENTRY_KIND_DIRECTORY, old, 0, make.getContentType())
                 .addAllMetadata(make.getMetadataList())
                 .addAllAttributes(make.getAttributesList());
+        if (make.hasPosix()) {
+            entry.setPosix(make.getPosix());
+        }
         Entry stored = entries.replace(volume, key, old, entry.build(), Cause.PUT);
         return changed(make.getKey(), old, stored);
     }

@@ -18,6 +18,9 @@ import io.moorage.protocol.v1.ExtentForm;
 import io.moorage.protocol.v1.MoveExtents;
 import io.moorage.protocol.v1.MovedExtent;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 
 /**
  * Counts how many records (current entries, noncurrent versions, history) reference each extent, and frees an extent with its last
@@ -79,6 +82,9 @@ final class ExtentReferences {
 
     /** Adds a reference to an extent in extent files, or another one to an inline extent. */
     void add(VolumeState volume, Extent extent) {
+        if (extent.getHole()) {
+            return;
+        }
         byte[] key = Keys.extent(volume.id, extent.getIdHigh(), extent.getIdLow());
         ExtentRecord record = find(volume, extent, key);
         if (extent.getInline()) {
@@ -219,6 +225,23 @@ final class ExtentReferences {
         return bytes;
     }
 
+    /** Turns the references of one list of extents into those of another. Touches only the records whose counts differ. */
+    void exchange(VolumeState volume, List<Extent> before, List<Extent> after) {
+        record Id(long high, long low) {}
+        Map<Id, Integer> surplus = new HashMap<>();
+        before.forEach(extent -> surplus.merge(new Id(extent.getIdHigh(), extent.getIdLow()), 1, Integer::sum));
+        for (Extent extent : after) {
+            if (surplus.merge(new Id(extent.getIdHigh(), extent.getIdLow()), -1, Integer::sum) < 0) {
+                add(volume, extent);
+            }
+        }
+        for (Extent extent : before) {
+            if (surplus.merge(new Id(extent.getIdHigh(), extent.getIdLow()), -1, Integer::sum) >= 0) {
+                release(volume, extent);
+            }
+        }
+    }
+
     /** Releases a reference to each extent of an entry. */
     void releaseAll(VolumeState volume, Entry entry) {
         for (Extent extent : entry.getExtentsList()) {
@@ -227,6 +250,9 @@ final class ExtentReferences {
     }
 
     void release(VolumeState volume, Extent extent) {
+        if (extent.getHole()) {
+            return;
+        }
         byte[] key = Keys.extent(volume.id, extent.getIdHigh(), extent.getIdLow());
         ExtentRecord record = find(volume, extent, key);
         if (extent.getInline()) {
@@ -354,7 +380,7 @@ final class ExtentReferences {
         }
         Entry.Builder located = entry.toBuilder();
         for (Extent.Builder extent : located.getExtentsBuilderList()) {
-            if (!extent.getInline()) {
+            if (!extent.getInline() && !extent.getHole()) {
                 byte[] value = reader.get(Family.REFS, Keys.extent(volume, extent.getIdHigh(), extent.getIdLow()));
                 if (value == null) {
                     Long lender = BorrowedExtents.lender(reader, volume, extent.build());

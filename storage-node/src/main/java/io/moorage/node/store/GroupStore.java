@@ -62,7 +62,7 @@ public final class GroupStore implements AutoCloseable {
     public static final int FIRST_FORMAT = 2;
 
     /** The newest format that this build supports. */
-    public static final int NEWEST_FORMAT = 10;
+    public static final int NEWEST_FORMAT = 11;
 
     /** Hashes of this many log entries are kept for comparison with the leader's. */
     private static final int MAX_RECENT_HASHES = 1024;
@@ -293,6 +293,11 @@ public final class GroupStore implements AutoCloseable {
         return List.copyOf(volumes.copying.keySet());
     }
 
+    /** Returns the ids of the volumes for which the leader has to propose {@code BuildTree}. */
+    public List<Long> buildingVolumes() {
+        return List.copyOf(volumes.building.keySet());
+    }
+
     /** Returns the ids of the volumes for which the leader has to propose {@code ContinueRestore}. */
     public List<Long> restoringVolumes() {
         return List.copyOf(volumes.restoring.keySet());
@@ -362,7 +367,7 @@ public final class GroupStore implements AutoCloseable {
             result = refused(context, changesBefore, refusal);
         }
         // A redirect must not be replayed: the request may come back when this group serves the volume.
-        if (!result.getFailure().hasAskGroupId()) {
+        if (!result.getFailure().hasAskGroupId() && !MountOperations.willBeRepeated(command, result)) {
             Result kept = context.format() < StoreLimits.MIGRATION_FORMAT
                     ? result
                     : result.toBuilder().setVolumeId(command.getVolumeId()).build();

@@ -125,6 +125,8 @@ final class LargeRestore {
 
     private void write(VolumeState volume, StateComparison.Page page) {
         page.keys().forEach(each -> operation.write(volume, each));
+        // Not at the end of the command, when the volume may no longer be half restored.
+        context.tree.settle();
         volume.restore = volume.restore.toBuilder().setStartAfter(page.next()).build();
         if (!page.next().isEmpty()) {
             return;
@@ -187,7 +189,8 @@ final class LargeRestore {
     static boolean mustWait(Command command) {
         return switch (command.getOperationCase()) {
             case GRANT_LEASE, KEEP_LEASE_ALIVE -> false;
-            case JOIN_EXTENTS, SET_REPLICATION -> true;
+            case JOIN_EXTENTS, SET_REPLICATION, COMPACT_FILE -> true;
+            case MOUNT -> !command.getMount().getCall().hasRenewSession();
             default -> ReplicationOperations.isWrite(command);
         };
     }

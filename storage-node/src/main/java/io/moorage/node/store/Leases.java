@@ -1,5 +1,6 @@
 package io.moorage.node.store;
 
+import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
@@ -79,7 +80,9 @@ final class Leases {
     /** @throws Refusal NOT_FOUND if the lease was revoked or has expired */
     Lease requireLive(ApplyContext context, VolumeState volume, long id) {
         Lease lease = leases.get(new Id(volume.id, id));
-        if (lease == null || lease.getExpiresAtMs() <= context.leaseMs) {
+        if (lease == null
+                || lease.getExpiresAtMs() <= context.leaseMs
+                || !lease.getHolder().isEmpty()) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_NOT_FOUND,
                     "there is no lease " + id + " in volume '" + volume.spec.getName()
@@ -88,7 +91,35 @@ final class Leases {
         return lease;
     }
 
+    /** Returns the session of a mount; null if it has ended or belongs to another holder. */
+    Lease session(ApplyContext context, VolumeState volume, long id, ByteString holder) {
+        Lease lease = leases.get(new Id(volume.id, id));
+        return lease != null
+                        && lease.getExpiresAtMs() > context.leaseMs
+                        && lease.getHolder().equals(holder)
+                ? lease
+                : null;
+    }
+
+    void renew(ApplyContext context, VolumeState volume, Lease session) {
+        put(context.transaction, volume.id, renewed(context, session));
+    }
+
+    void countLockedFiles(ApplyContext context, VolumeState volume, Lease session, int more) {
+        put(
+                context.transaction,
+                volume.id,
+                session.toBuilder()
+                        .setLockedFiles(session.getLockedFiles() + more)
+                        .build());
+    }
+
     LeaseResult grant(ApplyContext context, VolumeState volume, GrantLease grant) {
+        return grant(context, volume, grant.getTtlMs(), ByteString.EMPTY);
+    }
+
+    /** @param holder empty, unless the lease is the session of a mount */
+    LeaseResult grant(ApplyContext context, VolumeState volume, long ttlMs, ByteString holder) {
         if (leases.size() >= StoreLimits.MAX_LEASES) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_QUOTA_EXCEEDED,
@@ -97,8 +128,9 @@ final class Leases {
         }
         Lease lease = Lease.newBuilder()
                 .setId(context.version)
-                .setTtlMs(grant.getTtlMs())
-                .setExpiresAtMs(context.leaseMs + grant.getTtlMs())
+                .setTtlMs(ttlMs)
+                .setExpiresAtMs(context.leaseMs + ttlMs)
+                .setHolder(holder)
                 .build();
         put(context.transaction, volume.id, lease);
         return result(context, lease, 0);
@@ -118,7 +150,7 @@ final class Leases {
 
     LeaseResult revoke(ApplyContext context, CurrentEntries entries, VolumeState volume, RevokeLease revoke) {
         Lease lease = leases.get(new Id(volume.id, revoke.getLeaseId()));
-        return lease == null
+        return lease == null || !lease.getHolder().isEmpty()
                 ? LeaseResult.getDefaultInstance()
                 : result(context, lease, end(context, entries, volume, lease));
     }
@@ -139,7 +171,7 @@ final class Leases {
                 // Its keys cannot be deleted now.
                 put(context.transaction, volume.id, renewed(context, lease));
             } else {
-                deleted += end(context, entries, volume, lease);
+                deleted += end(context, entries, volume, lease) + lease.getLockedFiles();
             }
             ended++;
             first = first();
@@ -150,10 +182,11 @@ final class Leases {
                 .build();
     }
 
-    /** Removes a lease and deletes its keys. Returns how many were deleted. */
-    private int end(ApplyContext context, CurrentEntries entries, VolumeState volume, Lease lease) {
+    /** Removes a lease and its locks, and deletes its keys. Returns how many were deleted. */
+    int end(ApplyContext context, CurrentEntries entries, VolumeState volume, Lease lease) {
         remove(volume.id, lease.getId());
         context.transaction.delete(Family.LEASES, Keys.lease(volume.id, lease.getId()));
+        context.locks.releaseAll(volume, lease);
         int deleted = 0;
         for (byte[] key : keys(context.transaction, volume.id, lease.getId())) {
             Entry entry = context.currentEntry(volume.id, key);

@@ -63,6 +63,9 @@ final class ReferenceCheck {
         compare("borrowed extents", volume.getBorrowedExtents(), borrowedExtents);
         compare("extents in an outdated form", volume.getOutdatedExtents(), outdatedExtents);
         checkChunks();
+        if (volume.hasTree()) {
+            new TreeCheck(reader, volume, result, fault -> fault("%s", fault)).run();
+        }
         return result.build();
     }
 
@@ -127,7 +130,7 @@ final class ReferenceCheck {
         forEachEntry((family, entry) -> {
             for (Extent extent : entry.getExtentsList()) {
                 ExtentId id = new ExtentId(extent.getIdHigh(), extent.getIdLow());
-                if (isIn(pass, passes, id)) {
+                if (!extent.getHole() && isIn(pass, passes, id)) {
                     Integer left = counts.computeIfPresent(id, (each, count) -> count - 1);
                     if (left == null && !extent.getInline()) {
                         fault("an entry refers to extent %016x%016x, which has no reference count", id.high, id.low);

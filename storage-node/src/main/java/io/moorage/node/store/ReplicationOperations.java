@@ -67,7 +67,11 @@ final class ReplicationOperations {
             case CREATE_VOLUME, UPDATE_VOLUME, DELETE_VOLUME, SET_REPLICATION, START_CLONE, CONTINUE_CLONE -> false;
             case CREATE_PIN, RENEW_PIN, RELEASE_PIN, CLAIM_CHUNKS, SWEEP_HISTORY, EXPIRE_LEASES, NOTE_READS -> false;
             case JOIN_EXTENTS, HOLD_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES, MOVE_EXTENTS, CONTINUE_RESTORE -> false;
-            case EMIGRATE, IMPORT_RECORDS -> false;
+            case EMIGRATE, IMPORT_RECORDS, BUILD_TREE, COMPACT_FILE -> false;
+            // A session outlasts a time without writes, so that its mount loses neither locks nor open files.
+            case MOUNT ->
+                !command.getMount().getCall().hasRenewSession()
+                        && !command.getMount().getCall().hasCloseSession();
             case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, SET_CLOSED, OPERATION_NOT_SET -> false;
         };
     }

@@ -15,6 +15,7 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Failure;
 import io.moorage.protocol.v1.KeyValue;
 import io.moorage.protocol.v1.KvResult;
+import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.RequestId;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.TransactResult;
@@ -221,6 +222,9 @@ final class Sessions {
     }
 
     private static Result withoutLargeParts(Result result) {
+        if (result.hasMount()) {
+            return result.getSerializedSize() <= MAX_WHOLE_RESULT_BYTES ? result : withoutExtendedAttributes(result);
+        }
         if (result.hasTransact()) {
             return result.getSerializedSize() <= MAX_WHOLE_RESULT_BYTES
                     ? result
@@ -248,6 +252,17 @@ final class Sessions {
         if (change.hasPrevious()) {
             change.getPreviousBuilder().clearAttributes();
         }
+        return slim.build();
+    }
+
+    private static Result withoutExtendedAttributes(Result result) {
+        Result.Builder slim = result.toBuilder();
+        MountResponse.Builder response = slim.getMountBuilder();
+        if (response.hasFile()) {
+            response.getFileBuilder().getPosixBuilder().clearAttributes();
+        }
+        response.getParentsBuilderList()
+                .forEach(parent -> parent.getPosixBuilder().clearAttributes());
         return slim.build();
     }
 

@@ -205,7 +205,8 @@ final class StateComparison {
                 && !sharesChunkButNotLease(one, other)
                 && one.getContentType().equals(other.getContentType())
                 && one.getMetadataList().equals(other.getMetadataList())
-                && one.getAttributesList().equals(other.getAttributesList());
+                && one.getAttributesList().equals(other.getAttributesList())
+                && FileFields.isSame(one, other);
     }
 
     /** Deduplication gives a value that is written again the same extent, also if it gains or loses a lease. */

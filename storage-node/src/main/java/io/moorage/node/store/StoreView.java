@@ -33,6 +33,8 @@ import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.PlanTiersRequest;
 import io.moorage.protocol.v1.PlanTiersResponse;
+import io.moorage.protocol.v1.ReadTreeRequest;
+import io.moorage.protocol.v1.ReadTreeResponse;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.VersionSelector;
 import io.moorage.protocol.v1.Volume;
@@ -351,6 +353,19 @@ public final class StoreView implements AutoCloseable {
         return contents;
     }
 
+    /** Reads files of a mountable volume. @throws Refusal VOLUME_NOT_FOUND, COMPACTED, INVALID_ARGUMENT, SLOW_DOWN */
+    public ReadTreeResponse readTree(ReadTreeRequest request) {
+        Volume volume = requireVolume(request.getVolumeId());
+        long asOf = request.getConcern().getAsOfVersion();
+        try (EntryCursor entries = entries(volume.getId(), asOf);
+                EntryCursor probe = entries(volume.getId(), asOf)) {
+            return new MountReads(this, reader(volume.getId()), volume, request, entries, probe)
+                    .answer()
+                    .setAppliedVersion(version())
+                    .build();
+        }
+    }
+
     /** Reads a page of a volume's change feed. @throws Refusal VOLUME_NOT_FOUND, COMPACTED, INVALID_ARGUMENT */
     public ChangesPage changes(long volume, ChangesPage.Query query) {
         return ChangesPage.read(view, requireVolume(volume), version(), query, extent -> inline(volume, extent));
@@ -364,6 +379,9 @@ public final class StoreView implements AutoCloseable {
             return Optional.empty();
         }
         Lease lease = Invariant.parse("a lease", Lease.parser(), value);
+        if (!lease.getHolder().isEmpty()) {
+            return Optional.empty();
+        }
         long remainingMs = Math.max(0, lease.getExpiresAtMs() - position.leaseMs());
         return Optional.of(lease.toBuilder().setRemainingMs(remainingMs).build());
     }

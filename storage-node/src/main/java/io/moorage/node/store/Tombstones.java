@@ -53,6 +53,7 @@ final class Tombstones {
         volume.spec = spec.build();
         volume.tombstone = Tombstone.getDefaultInstance();
         volume.restore = RestoreProgress.getDefaultInstance();
+        volume.tree = null;
         volume.dirty = true;
     }
 

@@ -25,6 +25,7 @@ import io.moorage.protocol.v1.KvResult;
 import io.moorage.protocol.v1.Relation;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.TransactResult;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -127,6 +128,7 @@ final class TransactOperations {
     private Map<String, Long> check(VolumeState volume, List<KvOperation> operations) {
         Map<String, Long> counters = new HashMap<>();
         Map<Long, Integer> attached = new HashMap<>();
+        List<String> added = new ArrayList<>();
         long moreEntries = 0;
         long moreBytes = 0;
         for (KvOperation operation : operations) {
@@ -137,6 +139,9 @@ final class TransactOperations {
                     moreEntries += old == null ? 1 : 0;
                     moreBytes +=
                             growth(volume, put.getKey(), old, put.getValue().size());
+                    if (old == null) {
+                        added.add(put.getKey());
+                    }
                     if (put.getLeaseId() != 0) {
                         checkLease(volume, put.getLeaseId(), attached.merge(put.getLeaseId(), 1, Integer::sum));
                     }
@@ -152,6 +157,9 @@ final class TransactOperations {
                     Entry old = context.currentEntry(volume.id, Keys.utf8(increment.getKey()));
                     long number = sum(volume, increment, old);
                     counters.put(increment.getKey(), number);
+                    if (old == null) {
+                        added.add(increment.getKey());
+                    }
                     moreEntries += old == null ? 1 : 0;
                     moreBytes += growth(
                             volume,
@@ -164,6 +172,7 @@ final class TransactOperations {
             }
         }
         volume.checkQuota(moreEntries, moreBytes);
+        context.tree.checkPlaces(volume, added);
         return counters;
     }
 
@@ -312,10 +321,13 @@ final class TransactOperations {
         }
         ByteString value = ByteString.EMPTY;
         for (Extent extent : entry.getExtentsList()) {
-            if (!extent.getInline()) {
+            if (!extent.getInline() && !extent.getHole()) {
                 return Optional.empty();
             }
-            value = value.concat(entries.references().inlineBytes(volume, extent));
+            value = value.concat(
+                    extent.getHole()
+                            ? ByteString.copyFrom(new byte[extent.getLength()])
+                            : entries.references().inlineBytes(volume, extent));
         }
         return Optional.of(value);
     }

@@ -74,6 +74,9 @@ final class TreeMove {
         Volumes.checkCopied(from);
         Volumes.checkCopied(to);
         LargeRestore.checkNotRunning(to);
+        if (from.tree != null || to.tree != null) {
+            throw Refusal.invalid("entries cannot move to or from a mountable volume; copy them instead");
+        }
         if (to == from) {
             throw Refusal.invalid("to_volume_id is the volume that has the directory; use rename within a volume");
         }

@@ -25,6 +25,9 @@ import java.util.Optional;
  * is copied.
  */
 final class TreeOperations {
+    /** Directories above a key, at most. */
+    private static final int MAX_DEPTH = StoreLimits.MAX_KEY_BYTES / 2;
+
     private record KeyedEntry(byte[] key, Entry entry) {}
 
     /**
@@ -84,6 +87,7 @@ final class TreeOperations {
         if (!Arrays.equals(from, to)) {
             entries.checkReplaceable(volume, from, rename.getFrom(), source);
             entries.checkReplaceable(volume, to, rename.getTo(), target);
+            context.tree.checkPlace(volume, rename.getTo(), target);
             volume.checkQuota(0, growth(volume, from, source, to, target));
             stored = move(volume, from, source, to, target);
         }
@@ -93,10 +97,16 @@ final class TreeOperations {
                 .build();
     }
 
-    private Entry move(VolumeState volume, byte[] from, Entry source, byte[] to, Entry target) {
+    /** Renames one entry. The caller has checked everything. @param target the entry that it replaces, or null */
+    Entry move(VolumeState volume, byte[] from, Entry source, byte[] to, Entry target) {
         Entry moved = source.toBuilder().setVersion(context.version).clearLock().build();
-        entries.shareExtents(volume, from, moved);
-        entries.replace(volume, from, source, null, Cause.renamedTo(to));
+        if (volume.tree == null) {
+            // The result is the same, but the records that this writes belong to the store format.
+            entries.shareExtents(volume, from, moved);
+            entries.replace(volume, from, source, null, Cause.renamedTo(to));
+        } else {
+            entries.replaceKeepingReferences(volume, from, source, null, Cause.renamedTo(to));
+        }
         return entries.replace(volume, to, target, moved, Cause.renamedFrom(from));
     }
 
@@ -149,6 +159,7 @@ final class TreeOperations {
         Entry copied = copied(source, copy);
         entries.checkQuota(volume, to, target, copied.getSize());
         entries.checkReplaceable(volume, to, copy.getTo(), target);
+        context.tree.checkPlace(volume, copy.getTo(), target);
         ObjectLocks.checkFuture(copy.getLock().getMode(), copy.getLock().getRetainUntilMs(), context.timeMs);
         return TreeChange.newBuilder()
                 .setEntries(1)
@@ -183,6 +194,7 @@ final class TreeOperations {
         if (copy.hasRange()) {
             EntryOperations.clearDigests(entry);
             cutToRange(entry, copy);
+            FileFields.noteForeignWrite(entry, context.timeMs);
         }
         if (copy.getDigestsCount() > 0) {
             entry.clearDigests().addAllDigests(copy.getDigestsList());
@@ -195,6 +207,9 @@ final class TreeOperations {
         }
         if (copy.hasLock()) {
             entry.setLock(copy.getLock());
+        }
+        if (copy.hasPosix()) {
+            entry.setPosix(copy.getPosix());
         }
         return entry.build();
     }
@@ -225,9 +240,14 @@ final class TreeOperations {
     TreeChange deleteTree(VolumeState volume, DeleteTree delete) {
         String prefix = delete.getPrefix();
         byte[] prefixKey = prefix.isEmpty() ? new byte[0] : KeyRules.directory(prefix, context.hidden);
-        List<KeyedEntry> found = below(volume, prefixKey, delete.getLimit(), 0);
-        boolean more = found.size() > delete.getLimit();
-        List<KeyedEntry> doomed = more ? found.subList(0, delete.getLimit()) : found;
+        // Directories that an earlier page has left implied go with their last key. They must not fill this page.
+        int limit = delete.getLimit() + (volume.tree == null ? 0 : MAX_DEPTH);
+        List<KeyedEntry> found = below(volume, prefixKey, limit, 0);
+        List<KeyedEntry> due = volume.tree == null
+                ? found
+                : found.stream().filter(each -> !each.entry.getImplied()).toList();
+        boolean more = found.size() > limit || due.size() > delete.getLimit();
+        List<KeyedEntry> doomed = due.subList(0, Math.min(due.size(), delete.getLimit()));
         doomed.forEach(each -> entries.checkReplaceable(volume, each.key, Keys.text(each.key), each.entry));
         doomed.forEach(each -> entries.replace(volume, each.key, each.entry, null, Cause.DELETED));
         return TreeChange.newBuilder().setEntries(doomed.size()).setMore(more).build();
@@ -282,6 +302,7 @@ final class TreeOperations {
         }
         Entry marker = onlyMarker ? present.get(0).entry : null;
         Preconditions.check(target, to, marker);
+        context.tree.checkPlace(volume, to, marker);
         return marker;
     }
 

@@ -124,6 +124,8 @@ final class VolumeImport {
         volume.spec = volume.spec.toBuilder().setDedicated(true).build();
         volume.dirty = true;
         context.leases.load(context.transaction, volume.id);
+        // The source may have raised its format after the seal.
+        context.treeBuild.applySpec(volume);
         context.transaction.put(Family.META, Keys.IMPORTED, new byte[0]);
         end(context, volume.id);
     }

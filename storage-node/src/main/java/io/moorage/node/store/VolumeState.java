@@ -20,6 +20,7 @@ import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.RestoreProgress;
 import io.moorage.protocol.v1.RetentionMode;
 import io.moorage.protocol.v1.Tombstone;
+import io.moorage.protocol.v1.TreeState;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -94,6 +95,9 @@ final class VolumeState {
     /** Null unless the volume is being copied to another group, see {@link Emigration}. */
     Migration migration;
 
+    /** Null unless the volume is mountable, see {@link FileTree}. */
+    TreeState.Builder tree;
+
     /** How often the volume has changed its home group. */
     final int migrations;
 
@@ -141,6 +145,7 @@ final class VolumeState {
         tombstone = volume.hasTombstone() ? volume.getTombstone() : null;
         migration = volume.hasMigration() ? volume.getMigration() : null;
         migrations = volume.getMigrations();
+        tree = volume.hasTree() ? volume.getTree().toBuilder() : null;
         volume.getLoansList().forEach(loan -> loans.put(loan.getLenderId(), loan));
         volume.getPlacementsList()
                 .forEach(each -> placements.add(each.getGroupId(), each.getExtents(), each.getStoredBytes()));
@@ -187,6 +192,9 @@ final class VolumeState {
         }
         if (migration != null) {
             volume.setMigration(migration);
+        }
+        if (tree != null) {
+            volume.setTree(tree);
         }
         if (replication.getRevision() != 0) {
             volume.setReplication(replication);
@@ -270,6 +278,11 @@ final class VolumeState {
     /** Returns {@link #logicalBytes} of the state that clients see. */
     long bytesForClients() {
         return isHalfRestored() ? restore.getFormerBytes() : logicalBytes;
+    }
+
+    /** Whether {@link TreeBuild} has work, and need not wait for a clone or a restore. */
+    boolean canBuildTree() {
+        return tree != null && tree.getBuilding() && cloning == null && !isBeingRestored();
     }
 
     boolean isSealed() {

@@ -34,6 +34,9 @@ final class Volumes {
     /** Names of the volumes with a running {@link LargeRestore}, by id. */
     volatile Map<Long, String> restoring = Map.of();
 
+    /** Names of the volumes in which a {@link TreeBuild} can continue, by id. Read by other threads too. */
+    volatile Map<Long, String> building = Map.of();
+
     /** The group to ask about a volume that is sealed, has left, or has not fully arrived. Such a volume is not in {@link #byId}. */
     private final Map<Long, ByteString> redirects = new TreeMap<>();
 
@@ -82,6 +85,7 @@ final class Volumes {
     /** Forgets a volume that has migrated, and frees its name. */
     void forget(VolumeState volume) {
         byId.remove(volume.id);
+        building = with(building, volume, false);
         addEmigrant(volume.id, volume.migration.getTargetGroupId());
         byName.remove(volume.spec.getName());
     }
@@ -150,6 +154,7 @@ final class Volumes {
     private void publishWork(VolumeState volume) {
         copying = with(copying, volume, volume.isUsableClone);
         restoring = with(restoring, volume, volume.isBeingRestored());
+        building = with(building, volume, volume.canBuildTree() && !volume.isSealed());
     }
 
     private static Map<Long, String> with(Map<Long, String> names, VolumeState volume, boolean isIncluded) {
@@ -274,6 +279,7 @@ final class Volumes {
         context.historyWindow.applySpec(volume);
         volume.applyFormPolicy(FormPolicy.getDefaultInstance(), context.format());
         add(volume);
+        context.treeBuild.applySpec(volume);
         // Written again by writeDirty; this makes the transaction count a change.
         context.transaction.put(
                 Family.META, Keys.volume(volume.id), volume.toProto().toByteArray());
@@ -294,8 +300,14 @@ final class Volumes {
         }
         checkVersioning(context, update.getSpec().getVersioning());
         checkNoVersionsAreLost(context, volume, update.getSpec().getVersioning());
+        if (volume.tree != null && !update.getSpec().getMountable()) {
+            throw Refusal.invalid(
+                    "volume '" + volume.spec.getName() + "' is mountable, which cannot be undone; set mountable,"
+                            + " or clone it into a volume that is not");
+        }
         FormPolicy before = volume.spec.getForm();
         volume.spec = update.getSpec();
+        context.treeBuild.applySpec(volume);
         volume.applyFormPolicy(before, context.format());
         rekeyDeletedLenders(context, volume);
         context.historyWindow.applySpec(volume);
@@ -398,6 +410,7 @@ final class Volumes {
         byId.remove(volume.id);
         copying = with(copying, volume, false);
         restoring = with(restoring, volume, false);
+        building = with(building, volume, false);
         context.referenced.removeIf(extent -> extent.volumeId() == volume.id);
         context.released.removeIf(extent -> extent.volumeId() == volume.id);
         context.droppedVolumes.add(volume.id);

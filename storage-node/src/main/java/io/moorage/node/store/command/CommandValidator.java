@@ -44,6 +44,7 @@ public final class CommandValidator {
     /** @throws Refusal INVALID_ARGUMENT or TOO_LARGE */
     public static void check(Command command) {
         boolean hidden = command.getHidden();
+        MountValidator.fieldsOf(command).ifPresent(MountValidator::check);
         switch (command.getOperationCase()) {
             case PUT -> {
                 KeyRules.file(command.getPut().getKey(), hidden);
@@ -157,6 +158,9 @@ public final class CommandValidator {
                     checkGroupId(command.getImportRecords().getNext().getSourceGroupId());
                 }
             }
+            case MOUNT -> MountValidator.check(command.getMount());
+            case BUILD_TREE -> checkLimit(command.getBuildTree().getLimit(), StoreLimits.MAX_CLONE_STEP);
+            case COMPACT_FILE -> MountValidator.check(command.getCompactFile());
             case DELETE_VOLUME, BARRIER, VERIFY_STATE, SET_CLOSED, RAISE_FORMAT, KEEP_LEASE_ALIVE, REVOKE_LEASE -> {}
             case OPERATION_NOT_SET ->
                 throw Refusal.invalid(
@@ -166,6 +170,9 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
+        if (MountValidator.needsTreeFormat(command)) {
+            return StoreLimits.TREE_FORMAT;
+        }
         if (command.getMoveExtents().getExtentsList().stream().anyMatch(MovedExtent::hasLenderId)) {
             return StoreLimits.SEPARATION_FORMAT;
         }
@@ -310,7 +317,7 @@ public final class CommandValidator {
         }
     }
 
-    private static void checkContent(Content content) {
+    static void checkContent(Content content) {
         switch (content.getKindCase()) {
             case INLINE -> {
                 if (content.getInline().size() > StoreLimits.MAX_INLINE_BYTES) {
@@ -338,15 +345,19 @@ public final class CommandValidator {
 
     /** Keeps writers that only copy attributes, as restores of earlier releases do, from storing such content in plain text. */
     public static void checkKeyName(Command command) {
-        String keyName = keyNameOf(command);
-        Content content = command.hasAppend()
-                ? command.getAppend().getContent()
-                : command.getPut().getContent();
+        checkKeyName(
+                keyNameOf(command),
+                command.hasAppend()
+                        ? command.getAppend().getContent()
+                        : command.getPut().getContent());
+    }
+
+    static void checkKeyName(String keyName, Content content) {
         if (!keyName.isEmpty()
                 && (!content.getInline().isEmpty()
                         || content.getStored().getExtentsList().stream()
-                                .anyMatch(
-                                        extent -> !extent.getForm().getKeyName().equals(keyName)))) {
+                                .anyMatch(extent -> !extent.getHole()
+                                        && !extent.getForm().getKeyName().equals(keyName)))) {
             throw Refusal.invalid("the entry names the cluster's key '" + keyName
                     + "', but its content is not encrypted with it; upgrade the API servers and the operator");
         }
@@ -375,6 +386,10 @@ public final class CommandValidator {
     }
 
     private static void checkExtent(Extent extent) {
+        if (extent.getHole()) {
+            MountValidator.checkHole(extent);
+            return;
+        }
         if (!extent.getGroupId().isEmpty()) {
             checkGroupId(extent.getGroupId());
         }
@@ -516,7 +531,7 @@ public final class CommandValidator {
         }
     }
 
-    private static void checkLease(GrantLease grant) {
+    static void checkLease(GrantLease grant) {
         if (grant.getTtlMs() < StoreLimits.MIN_LEASE_MS || grant.getTtlMs() > StoreLimits.MAX_LEASE_MS) {
             throw Refusal.invalid("the time to live of a lease is " + grant.getTtlMs() + " ms; it must be "
                     + StoreLimits.MIN_LEASE_MS + " to " + StoreLimits.MAX_LEASE_MS);
@@ -559,7 +574,7 @@ public final class CommandValidator {
         }
     }
 
-    private static void checkLimit(int limit, int max) {
+    static void checkLimit(int limit, int max) {
         if (limit < 1 || limit > max) {
             throw Refusal.invalid("limit is " + limit + "; it must be 1 to " + max);
         }

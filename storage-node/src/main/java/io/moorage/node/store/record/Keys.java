@@ -277,6 +277,42 @@ public final class Keys {
                 .array();
     }
 
+    /** Has the key of the file with this id. */
+    public static byte[] file(long volume, long fileId) {
+        return treeRecord(volume, 'f', fileId, 0).array();
+    }
+
+    /** Says that the mover has to examine the extents of a file. */
+    public static byte[] fragmented(long volume, long fileId) {
+        return treeRecord(volume, 'c', fileId, 0).array();
+    }
+
+    /** Has the range locks of a file. */
+    public static byte[] locks(long volume, long fileId) {
+        return treeRecord(volume, 'l', fileId, 0).array();
+    }
+
+    /** Says that a session has locks in a file. */
+    public static byte[] lockedFile(long volume, long session, long fileId) {
+        return treeRecord(volume, 's', session, Long.BYTES).putLong(fileId).array();
+    }
+
+    /** Returns the file that one of the four records above is about. */
+    public static long fileIdOf(byte[] record) {
+        return ByteBuffer.wrap(record).getLong(record.length - Long.BYTES);
+    }
+
+    /**
+     * The records of a tree are in DATA, after the id 0 that no extent has. There they need no range of their own in {@link #rangesOf},
+     * whose length is part of the progress of running migrations.
+     */
+    private static ByteBuffer treeRecord(long volume, char kind, long id, int moreBytes) {
+        return ByteBuffer.allocate(33 + moreBytes)
+                .put(extent(volume, 0, 0))
+                .put((byte) kind)
+                .putLong(id);
+    }
+
     public static byte[] session(long clientHigh, long clientLow, int slot) {
         return ByteBuffer.allocate(20)
                 .putLong(clientHigh)

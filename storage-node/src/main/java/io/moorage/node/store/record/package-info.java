@@ -52,6 +52,10 @@
  * <tr><td>PINS</td><td>volume, name</td><td>{@code Pin}</td></tr>
  * <tr><td>DATA</td><td>volume, extent id (16 bytes)</td><td>the bytes of an inline extent; for another extent the group time
  *     of its last read, see {@code ReadTimes}. Empty in an unfinished clone: the bytes are still in its source</td></tr>
+ * <tr><td></td><td>volume, 0 (16 bytes), "f", file id</td><td>the key of that file of a mountable volume, see {@code FileIndex}</td></tr>
+ * <tr><td></td><td>volume, 0 (16 bytes), "c", file id</td><td>empty: the file may need compaction, see {@code RangeWrites}</td></tr>
+ * <tr><td></td><td>volume, 0 (16 bytes), "l", file id</td><td>{@code RangeLockList}, see {@code RangeLocks}</td></tr>
+ * <tr><td></td><td>volume, 0 (16 bytes), "s", lease, file id</td><td>empty: the session of a mount has locks in the file</td></tr>
  * <tr><td>REFS</td><td>volume, extent id (16 bytes)</td><td>references, stored length, CRC32C (4 bytes each), and where the extent is
  *     if it is in a data group, and its form, see {@code ExtentRecord}. Inline extents have a record only while two or more references share
  *     them</td></tr>

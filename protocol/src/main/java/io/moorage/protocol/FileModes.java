@@ -1,0 +1,47 @@
+package io.moorage.protocol;
+
+import io.moorage.protocol.v1.FileTimestamp;
+import io.moorage.protocol.v1.PosixFieldsOrBuilder;
+import java.time.Instant;
+import org.jspecify.annotations.NullMarked;
+
+/** The bits of {@code st_mode}, as inode(7) has them, and the conversion of file times. */
+@NullMarked
+public final class FileModes {
+
+    public static final int TYPE_BITS = 0170000;
+    public static final int SOCKET = 0140000;
+    public static final int LINK = 0120000;
+    public static final int REGULAR = 0100000;
+    public static final int DIRECTORY = 0040000;
+    public static final int FIFO = 0010000;
+
+    /** With setuid, setgid and the sticky bit. */
+    public static final int PERMISSION_BITS = 07777;
+
+    public static final int SETUID = 04000;
+    public static final int SETGID = 02000;
+
+    /** PATH_MAX of Linux, without the zero at the end. */
+    public static final int MAX_LINK_BYTES = 4095;
+
+    private FileModes() {}
+
+    public static int type(PosixFieldsOrBuilder fields) {
+        return fields.getMode() & TYPE_BITS;
+    }
+
+    public static FileTimestamp timestamp(Instant time) {
+        return FileTimestamp.newBuilder()
+                .setSeconds(time.getEpochSecond())
+                .setNanos(time.getNano())
+                .build();
+    }
+
+    /** Returns the nearest time that Java knows; programs can set any of 64 bits. */
+    public static Instant instant(FileTimestamp time) {
+        return Instant.ofEpochSecond(
+                Math.max(Instant.MIN.getEpochSecond(), Math.min(Instant.MAX.getEpochSecond(), time.getSeconds())),
+                time.getNanos());
+    }
+}

@@ -1,0 +1,252 @@
+package io.moorage.node.store;
+
+import com.dynatrace.hash4j.hashing.Hashing;
+import com.google.protobuf.ByteString;
+import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueReader;
+import io.moorage.node.store.command.KeyRules;
+import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.record.Invariant;
+import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.ExtentLists;
+import io.moorage.protocol.FileModes;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.TreePaths;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.FileRef;
+import io.moorage.protocol.v1.Lease;
+import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountedFile;
+import io.moorage.protocol.v1.PosixFields;
+import io.moorage.protocol.v1.VersioningState;
+import io.moorage.protocol.v1.VolumeSpec;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds and describes the files that one call of a mount names, for reads and for changes. Every file comes through here, which confines
+ * the call to its mounted directory and to the unlinked files of its session. Methods throw {@link MountRefusal}. Not thread-safe.
+ */
+@NullMarked
+final class MountedFiles {
+
+    /** An entry with its key, which is empty for the root. */
+    record Found(String key, Entry entry) {
+
+        long id() {
+            return key.isEmpty() ? TreePaths.ROOT_ID : FileIndex.idOf(entry);
+        }
+
+        boolean isDirectory() {
+            return TreePaths.isDirectory(key);
+        }
+
+        boolean isUnlinked() {
+            return key.startsWith(TreePaths.UNLINKED);
+        }
+
+        byte[] storedKey() {
+            return Keys.utf8(MountedFiles.storedKey(key));
+        }
+    }
+
+    private final KeyValueReader reader;
+    private final long volume;
+    private final MountRequest call;
+    private final ByteString holder;
+    private final Function<String, @Nullable Entry> entries;
+    private final Function<Extent, ByteString> inlineBytes;
+
+    /** @param entries returns the entry of a stored key in the state that the call names */
+    MountedFiles(
+            KeyValueReader reader,
+            long volume,
+            MountRequest call,
+            ByteString holder,
+            Function<String, @Nullable Entry> entries,
+            Function<Extent, ByteString> inlineBytes) {
+        this.reader = reader;
+        this.volume = volume;
+        this.call = call;
+        this.holder = holder;
+        this.entries = entries;
+        this.inlineBytes = inlineBytes;
+    }
+
+    /** Returns the key under which an entry is stored. */
+    static String storedKey(String key) {
+        return key.isEmpty() ? TreePaths.ROOT_ENTRY : key;
+    }
+
+    /** @throws Refusal INVALID_ARGUMENT if a volume is not mountable; SLOW_DOWN if it is not yet */
+    static void checkMountable(VolumeSpec spec, boolean isReady) {
+        if (!spec.getMountable()) {
+            throw Refusal.invalid("volume '" + spec.getName()
+                    + "' is not mountable; set spec.mountable of its Volume, or run `moorage volume set "
+                    + spec.getName() + " --mountable`");
+        }
+        if (!isReady) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_SLOW_DOWN,
+                    "the tree of volume '" + spec.getName()
+                            + "' is being built or restored, or waits for the upgrade of all storage nodes; try again later");
+        }
+    }
+
+    /** Returns why a volume takes no changes from mounts; "" if it does. */
+    static String readOnlyReason(VolumeSpec spec) {
+        return spec.getVersioning() == VersioningState.VERSIONING_STATE_UNVERSIONED
+                ? ""
+                : "volume '" + spec.getName()
+                        + "' has S3 versioning, which would keep the whole file for each write; use snapshots instead";
+    }
+
+    @Nullable
+    Found byKey(String key) {
+        Entry entry = entries.apply(storedKey(key));
+        return entry == null ? null : new Found(key, entry);
+    }
+
+    Found byRef(FileRef file) {
+        if (call.getStateVersion() == 0) {
+            return byId(file.getId());
+        }
+        KeyRules.prefix("key", file.getKey());
+        Found found = file.getKey().startsWith(call.getRoot()) && TreePaths.isPath(file.getKey())
+                ? byKey(file.getKey())
+                : null;
+        if (found == null) {
+            throw stale(KeyRules.show(file.getKey()));
+        }
+        return found;
+    }
+
+    Found byId(long id) {
+        Found found = find(id);
+        if (found == null) {
+            throw stale(Long.toUnsignedString(id));
+        }
+        return found;
+    }
+
+    /** Returns null if there is no such file, or the call may not use it. */
+    @Nullable
+    Found find(long id) {
+        String key = id == TreePaths.ROOT_ID ? "" : FileIndex.keyOf(reader, volume, id);
+        Found found = key == null ? null : byKey(key);
+        return found != null
+                        && (found.isUnlinked()
+                                ? isOwnSession(found.entry.getLeaseId())
+                                : found.key.startsWith(call.getRoot()))
+                ? found
+                : null;
+    }
+
+    private boolean isOwnSession(long id) {
+        byte[] lease = id == call.getSession() ? reader.get(Family.LEASES, Keys.lease(volume, id)) : null;
+        return lease != null
+                && Invariant.parse("a lease", Lease.parser(), lease).getHolder().equals(holder);
+    }
+
+    private static MountRefusal stale(String file) {
+        return new MountRefusal(
+                MountError.MOUNT_ERROR_STALE, "file " + file + " was deleted, or is not in the mounted directory");
+    }
+
+    static Found requireDirectory(Found found) {
+        if (!found.isDirectory()) {
+            throw new MountRefusal(MountError.MOUNT_ERROR_NOT_DIRECTORY, "file " + found.id() + " is not a directory");
+        }
+        return found;
+    }
+
+    /** Checks that the bytes of a file can be read and written. */
+    static void checkRegular(Found file) {
+        if (file.isDirectory()) {
+            throw isDirectory(file.key);
+        }
+        if (file.entry.hasPosix() && FileModes.type(file.entry.getPosix()) != FileModes.REGULAR) {
+            throw new MountRefusal(MountError.MOUNT_ERROR_INVALID, KeyRules.show(file.key) + " is not a regular file");
+        }
+        if (EntryEncryption.isSealed(file.entry.getAttributesList())) {
+            throw new MountRefusal(
+                    MountError.MOUNT_ERROR_UNREADABLE,
+                    KeyRules.show(file.key)
+                            + " was encrypted by S3 with a client's key (SSE-C), or by an earlier release; read and write it by S3");
+        }
+    }
+
+    static MountRefusal isDirectory(String key) {
+        return new MountRefusal(MountError.MOUNT_ERROR_IS_DIRECTORY, KeyRules.show(key) + " is a directory");
+    }
+
+    /** Returns the key that a name has in a directory. */
+    static String childKey(Found directory, String name, boolean isDirectory) {
+        String key = directory.key + name + (isDirectory ? "/" : "");
+        if (Keys.utf8(name).length > TreePaths.MAX_NAME_BYTES || Keys.utf8(key).length > StoreLimits.MAX_KEY_BYTES) {
+            throw tooLong(key);
+        }
+        if (!TreePaths.isName(name) || name.indexOf('/') >= 0 || name.indexOf(0) >= 0 || KeyRules.isHidden(key)) {
+            throw new MountRefusal(
+                    MountError.MOUNT_ERROR_INVALID, KeyRules.show(name) + " cannot be the name of a file");
+        }
+        return key;
+    }
+
+    static MountRefusal tooLong(String key) {
+        return new MountRefusal(
+                MountError.MOUNT_ERROR_NAME_TOO_LONG,
+                KeyRules.show(key) + " is too long: a name has at most " + TreePaths.MAX_NAME_BYTES
+                        + " bytes, and a path in a volume " + StoreLimits.MAX_KEY_BYTES);
+    }
+
+    /** Returns what has a name in a directory, or null. A directory hides a file of its name. */
+    @Nullable
+    Found child(Found directory, String name) {
+        String key = childKey(directory, name, false);
+        Found subdirectory = byKey(key + "/");
+        return subdirectory == null ? byKey(key) : subdirectory;
+    }
+
+    Found requireChild(Found directory, String name) {
+        Found child = child(directory, name);
+        if (child == null) {
+            throw new MountRefusal(
+                    MountError.MOUNT_ERROR_NOT_FOUND, "there is no " + KeyRules.show(directory.key + name));
+        }
+        return child;
+    }
+
+    MountedFile.Builder describe(Found file) {
+        Entry entry = file.entry;
+        PosixFields.Builder fields = entry.getPosix().toBuilder().setFileId(file.id());
+        if (!entry.hasPosix()) {
+            FileFields.complete(
+                            fields.mergeFrom(
+                                    FileFields.inherited(FileFields.ROOT, entry).build()),
+                            entry)
+                    .setChanged(fields.getModified());
+        }
+        if (fields.getFileId() == 0) {
+            // Far above the ids that a volume counts.
+            fields.setFileId((Hashing.xxh3_64().hashBytesToLong(Keys.utf8(file.key)) >>> 2) | (1L << 62));
+        }
+        MountedFile.Builder described = MountedFile.newBuilder()
+                .setPosix(fields)
+                .setSize(EntryEncryption.plainSize(entry))
+                .setAllocatedBytes(ExtentLists.allocatedBytes(entry.getExtentsList()))
+                .setVersion(entry.getVersion())
+                .setUnlinked(file.isUnlinked());
+        if (FileModes.type(fields) == FileModes.LINK
+                && entry.getExtentsCount() == 1
+                && entry.getExtents(0).getInline()) {
+            described.setLinkTarget(inlineBytes.apply(entry.getExtents(0)));
+        }
+        return file.isUnlinked() ? described : described.setKey(file.key).setName(TreePaths.name(file.key));
+    }
+}

@@ -1,0 +1,160 @@
+package io.moorage.node.store;
+
+import com.google.protobuf.UnknownFieldSet;
+import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueReader;
+import io.moorage.node.kv.KeyValueReader.Cursor;
+import io.moorage.node.store.record.Invariant;
+import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.v1.Lease;
+import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.RangeLock;
+import io.moorage.protocol.v1.RangeLock.Mode;
+import io.moorage.protocol.v1.RangeLockList;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The advisory locks of mounts, as fcntl(2) describes them. All locks of a file are one record. They belong to sessions, and end with them.
+ * They outlast their file, whose id is never used again.
+ */
+@NullMarked
+final class RangeLocks {
+
+    private static final int MAX_LOCKS_OF_FILE = 1024;
+
+    /** The end of a session frees them in one log entry. */
+    private static final int MAX_FILES_OF_SESSION = 10_000;
+
+    private final ApplyContext context;
+
+    RangeLocks(ApplyContext context) {
+        this.context = context;
+    }
+
+    static List<RangeLock> of(KeyValueReader reader, long volume, long fileId) {
+        byte[] record = reader.get(Family.DATA, Keys.locks(volume, fileId));
+        return record == null
+                ? List.of()
+                : Invariant.parse("a list of locks", RangeLockList.parser(), record)
+                        .getLocksList();
+    }
+
+    /** Returns a lock that forbids another one. @param wanted with its session */
+    static Optional<RangeLock> conflict(List<RangeLock> locks, RangeLock wanted) {
+        return locks.stream()
+                .filter(held -> wanted.getMode() != Mode.MODE_UNSPECIFIED
+                        && held.getFlock() == wanted.getFlock()
+                        && !hasSameOwner(held, wanted)
+                        && held.getFirst() <= wanted.getLast()
+                        && wanted.getFirst() <= held.getLast()
+                        && (held.getMode() == Mode.MODE_EXCLUSIVE || wanted.getMode() == Mode.MODE_EXCLUSIVE))
+                .findFirst();
+    }
+
+    private static boolean hasSameOwner(RangeLock one, RangeLock other) {
+        return one.getSession() == other.getSession()
+                && one.getOwner() == other.getOwner()
+                && one.getFlock() == other.getFlock();
+    }
+
+    /** Locks or unlocks a range. Returns the lock that is in the way, if there is one; nothing has changed then. */
+    Optional<RangeLock> set(VolumeState volume, Lease session, long fileId, RangeLock lock) {
+        RangeLock wanted = lock.toBuilder()
+                .setSession(session.getId())
+                .setUnknownFields(UnknownFieldSet.getDefaultInstance())
+                .build();
+        List<RangeLock> before = of(context.transaction, volume.id, fileId);
+        Optional<RangeLock> conflict = conflict(before, wanted);
+        if (conflict.isPresent()) {
+            return conflict;
+        }
+        List<RangeLock> after = apply(before, wanted);
+        int moreFiles = countSession(after, session) - countSession(before, session);
+        if (after.size() > MAX_LOCKS_OF_FILE || session.getLockedFiles() + moreFiles > MAX_FILES_OF_SESSION) {
+            throw new MountRefusal(
+                    MountError.MOUNT_ERROR_TOO_MANY_LOCKS,
+                    "a file has at most " + MAX_LOCKS_OF_FILE + " locks, and a mount has locks in at most "
+                            + MAX_FILES_OF_SESSION + " files; release some");
+        }
+        if (!after.equals(before)) {
+            put(volume, fileId, after);
+        }
+        if (moreFiles != 0) {
+            context.leases.countLockedFiles(context, volume, session, moreFiles);
+        }
+        if (moreFiles > 0) {
+            context.transaction.put(Family.DATA, Keys.lockedFile(volume.id, session.getId(), fileId), new byte[0]);
+        } else if (moreFiles < 0) {
+            context.transaction.delete(Family.DATA, Keys.lockedFile(volume.id, session.getId(), fileId));
+        }
+        return Optional.empty();
+    }
+
+    /** Returns 1 if the session has one of the locks, else 0. */
+    private static int countSession(List<RangeLock> locks, Lease session) {
+        return locks.stream().anyMatch(lock -> lock.getSession() == session.getId()) ? 1 : 0;
+    }
+
+    /** The new range replaces what its owner has there, and absorbs the owner's neighbours of the same mode. */
+    private static List<RangeLock> apply(List<RangeLock> locks, RangeLock wanted) {
+        List<RangeLock> next = new ArrayList<>();
+        RangeLock.Builder joined = wanted.toBuilder();
+        for (RangeLock held : locks) {
+            if (!hasSameOwner(held, wanted)
+                    || held.getLast() < wanted.getFirst() - 1
+                    || wanted.getLast() < held.getFirst() - 1) {
+                next.add(held);
+            } else if (held.getMode() == wanted.getMode()) {
+                joined.setFirst(Math.min(joined.getFirst(), held.getFirst()))
+                        .setLast(Math.max(joined.getLast(), held.getLast()));
+            } else {
+                if (held.getFirst() < wanted.getFirst()) {
+                    next.add(held.toBuilder().setLast(wanted.getFirst() - 1).build());
+                }
+                if (held.getLast() > wanted.getLast()) {
+                    next.add(held.toBuilder().setFirst(wanted.getLast() + 1).build());
+                }
+            }
+        }
+        if (wanted.getMode() != Mode.MODE_UNSPECIFIED) {
+            next.add(joined.build());
+        }
+        return next;
+    }
+
+    /** Frees the locks of a session that ends. */
+    void releaseAll(VolumeState volume, Lease session) {
+        if (session.getLockedFiles() == 0) {
+            return;
+        }
+        try (Cursor cursor = context.transaction.range(
+                Family.DATA,
+                Keys.lockedFile(volume.id, session.getId(), 0),
+                Keys.lockedFile(volume.id, session.getId() + 1, 0))) {
+            for (; cursor.valid(); cursor.next()) {
+                long fileId = Keys.fileIdOf(cursor.key());
+                put(
+                        volume,
+                        fileId,
+                        of(context.transaction, volume.id, fileId).stream()
+                                .filter(lock -> lock.getSession() != session.getId())
+                                .toList());
+                context.transaction.delete(Family.DATA, cursor.key());
+            }
+        }
+    }
+
+    private void put(VolumeState volume, long fileId, List<RangeLock> locks) {
+        if (locks.isEmpty()) {
+            context.transaction.delete(Family.DATA, Keys.locks(volume.id, fileId));
+        } else {
+            context.transaction.put(
+                    Family.DATA,
+                    Keys.locks(volume.id, fileId),
+                    RangeLockList.newBuilder().addAllLocks(locks).build().toByteArray());
+        }
+    }
+}

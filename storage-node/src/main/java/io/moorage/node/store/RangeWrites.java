@@ -1,0 +1,310 @@
+package io.moorage.node.store;
+
+import com.google.common.math.LongMath;
+import com.google.protobuf.ByteString;
+import io.moorage.node.kv.Family;
+import io.moorage.node.store.ChangeFeedWriter.Cause;
+import io.moorage.node.store.MountedFiles.Found;
+import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.ExtentLists;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.CompactFile;
+import io.moorage.protocol.v1.Content;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.MountCommand;
+import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.WriteCall;
+import io.moorage.protocol.v1.WriteRange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Changes parts of a file: the writes of mounts, and compaction. Both put parts of new extents into the file's list, and keep the parts of
+ * the old ones around them. No stored byte is copied, and only the reference counts that differ are written.
+ *
+ * <p>Bytes that come inside the command are joined with their inline neighbours, up to 64 KiB. So a small file stays one extent, however it
+ * is written. A write that may have left fragments or dead bytes lists the file for the mover, which decides whether compaction pays.
+ */
+@NullMarked
+final class RangeWrites {
+
+    /** A file with fewer extents, none of them cut, is not listed. */
+    private static final int MIN_FRAGMENTS = 32;
+
+    /** Bounds the bytes of neighbours that one command stores again. */
+    private static final int MAX_REJOINED_BYTES = 1 << 20;
+
+    /** Stands for the inline content of the command until its parts are stored. No value of a command has this number. */
+    private static final int UNSTORED_ID = StoreLimits.INLINE_IDS - 1;
+
+    private final ApplyContext context;
+    private final CurrentEntries entries;
+
+    RangeWrites(ApplyContext context, CurrentEntries entries) {
+        this.context = context;
+        this.entries = entries;
+    }
+
+    /** Returns the entry after the write. One that changes only fields keeps the version. */
+    Entry write(VolumeState volume, Found file, MountCommand command) {
+        WriteCall write = command.getCall().getWrite();
+        Entry old = file.entry();
+        Entry.Builder next = old.toBuilder().clearImplied();
+        if (write.hasTruncateTo() || write.getRangesCount() > 0) {
+            MountedFiles.checkRegular(file);
+            FileFields.touch(next, context.timeMs);
+        }
+        FileFields.change(next, write.getFields(), context.timeMs);
+        long kept = write.hasTruncateTo() ? write.getTruncateTo() : old.getSize();
+        List<WriteRange> ranges = write.getAppend()
+                ? List.of(write.getRanges(0).toBuilder().setOffset(kept).build())
+                : write.getRangesList();
+        long size = sizeAfter(kept, ranges);
+        if (size == old.getSize() && kept == size && ranges.stream().allMatch(range -> range.getLength() == 0)) {
+            return entries.amend(volume, file.storedKey(), old, next.build());
+        }
+        volume.checkQuota(0, size - old.getSize());
+        entries.checkReplaceable(volume, file.storedKey(), file.key(), old);
+        Splice splice = new Splice(volume, old, command.getContent(), command.getKeyName());
+        List<Extent> base =
+                kept < old.getSize() ? ExtentLists.cut(old.getExtentsList(), 0, kept) : old.getExtentsList();
+        List<Extent> extents = splice.store(fresh -> overwrite(base, size, ranges, fresh));
+        EntryOperations.clearDigests(next);
+        next.setVersion(context.version)
+                .setModifiedAtMs(context.timeMs)
+                .setSize(size)
+                .clearLock()
+                .clearExtents()
+                .addAllExtents(extents);
+        Entry stored = entries.replaceKeepingReferences(volume, file.storedKey(), old, next.build(), Cause.PUT);
+        splice.countReferences(extents);
+        if (extents.size() >= MIN_FRAGMENTS
+                || extents.stream()
+                        .anyMatch(extent -> extent.getLength() < extent.getStoredLength() && !extent.getInline())) {
+            setFragmented(volume, file.id(), true);
+        }
+        return stored;
+    }
+
+    private static long sizeAfter(long truncated, List<WriteRange> ranges) {
+        long size = truncated < 0 ? Long.MAX_VALUE : truncated;
+        for (WriteRange range : ranges) {
+            if (!range.getHole() && range.getLength() > 0) {
+                size = Math.max(size, LongMath.saturatedAdd(range.getOffset(), range.getLength()));
+            }
+        }
+        if (size > StoreLimits.MAX_COMPOSED_BYTES) {
+            throw new MountRefusal(
+                    MountError.MOUNT_ERROR_TOO_LARGE,
+                    "the file would have " + size + " bytes; at most 5 TiB are allowed");
+        }
+        return size;
+    }
+
+    private static List<Extent> overwrite(List<Extent> base, long size, List<WriteRange> ranges, List<Extent> content) {
+        List<Extent> result = new ArrayList<>(base.size() + 2 * ranges.size());
+        ExtentLists.Reader old = new ExtentLists.Reader(base);
+        ExtentLists.Reader fresh = new ExtentLists.Reader(content);
+        long position = 0;
+        for (WriteRange range : ranges) {
+            long length = Math.min(range.getLength(), size - range.getOffset());
+            if (length > 0) {
+                old.copy(range.getOffset() - position, result);
+                old.skip(length);
+                (range.getHole() ? new ExtentLists.Reader(List.of()) : fresh).copy(length, result);
+                position = range.getOffset() + length;
+            }
+        }
+        old.copy(size - position, result);
+        return result;
+    }
+
+    void compact(VolumeState volume, CompactFile compact) {
+        MountedFiles.checkMountable(volume.spec, volume.tree != null && !volume.tree.getBuilding());
+        String key = FileIndex.keyOf(context.transaction, volume.id, compact.getFileId());
+        Entry old = key == null ? null : context.currentEntry(volume.id, Keys.utf8(key));
+        if (compact.getExtentsCount() == 0) {
+            if (old == null || old.getVersion() == compact.getExaminedVersion()) {
+                setFragmented(volume, compact.getFileId(), false);
+            }
+            return;
+        }
+        if (key == null || old == null || compact.getOffset() >= old.getSize()) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_NOT_FOUND,
+                    "file " + compact.getFileId() + " was deleted or truncated meanwhile");
+        }
+        Splice splice = new Splice(volume, old, compact.getContent(), compact.getKeyName());
+        List<Extent> extents = splice.store(fresh -> replaceUnchanged(old, compact, fresh));
+        entries.rewrite(
+                volume,
+                Keys.utf8(key),
+                old,
+                old.toBuilder().clearExtents().addAllExtents(extents).build());
+        splice.countReferences(extents);
+    }
+
+    /** Takes the copy wherever the file still has the bytes that were read. Stored bytes never change, so equal places prove that. */
+    private static List<Extent> replaceUnchanged(Entry file, CompactFile compact, List<Extent> copy) {
+        List<Extent> result = new ArrayList<>();
+        ExtentLists.Reader present = new ExtentLists.Reader(file.getExtentsList());
+        ExtentLists.Reader fresh = new ExtentLists.Reader(copy);
+        present.copy(compact.getOffset(), result);
+        long left = file.getSize() - compact.getOffset();
+        for (Extent read : compact.getExtentsList()) {
+            for (int done = 0; done < read.getLength() && left > 0; ) {
+                Extent part = present.next(Math.min(left, read.getLength() - done));
+                if (isPartOf(part, read, done)) {
+                    fresh.copy(part.getLength(), result);
+                } else {
+                    fresh.skip(part.getLength());
+                    ExtentLists.append(result, part);
+                }
+                done += part.getLength();
+                left -= part.getLength();
+            }
+        }
+        present.copy(left, result);
+        return result;
+    }
+
+    /** Readers know an extent by the id in its present place, which has the same high half. */
+    private static boolean isPartOf(Extent part, Extent read, int offset) {
+        if (part.getHole() || read.getHole()) {
+            return part.getHole() && read.getHole();
+        }
+        return part.getIdHigh() == read.getIdHigh()
+                && part.getInline() == read.getInline()
+                && (!part.getInline() || part.getIdLow() == read.getIdLow())
+                && part.getCrc32C() == read.getCrc32C()
+                && part.getOffset() == read.getOffset() + offset;
+    }
+
+    private void setFragmented(VolumeState volume, long fileId, boolean isFragmented) {
+        byte[] key = Keys.fragmented(volume.id, fileId);
+        if ((context.transaction.get(Family.DATA, key) != null) == isFragmented) {
+            return;
+        }
+        if (isFragmented) {
+            context.transaction.put(Family.DATA, key, new byte[0]);
+        } else {
+            context.transaction.delete(Family.DATA, key);
+        }
+        volume.tree.setFragmentedFiles(volume.tree.getFragmentedFiles() + (isFragmented ? 1 : -1));
+        volume.dirty = true;
+    }
+
+    /** Brings the content of one command into the extents of a file. */
+    private final class Splice {
+
+        private final VolumeState volume;
+        private final Content content;
+
+        /** Each has one reference: the extents of the old entry, and those that the command has added. */
+        private final List<Extent> referenced;
+
+        private int rejoinedBytes;
+
+        /** @throws Refusal if the content cannot be used */
+        Splice(VolumeState volume, Entry old, Content content, String keyName) {
+            if (content.hasStored()) {
+                context.checkUploadAge(content.getStored().getOpenedAtMs());
+                entries.references().chunks().check(volume, content.getStored().getExtentsList());
+            }
+            if ((content.hasStored() || content.hasInline())
+                    && !keyName.equals(EntryEncryption.keyName(old.getAttributesList()))) {
+                throw Refusal.of(
+                        ErrorCode.ERROR_CODE_CONFLICT,
+                        "the file has got another encryption meanwhile; send the bytes again");
+            }
+            this.volume = volume;
+            this.content = content;
+            this.referenced = new ArrayList<>(old.getExtentsList());
+        }
+
+        /**
+         * Stores the content, and returns the new extents of the file.
+         *
+         * @param arrangement makes them of the extents of the content; it is called before the first change too, to count them
+         * @throws Refusal CONFLICT if they are too many
+         */
+        List<Extent> store(UnaryOperator<List<Extent>> arrangement) {
+            Extent unstored = Extent.newBuilder()
+                    .setInline(true)
+                    .setIdHigh(context.version)
+                    .setIdLow(UNSTORED_ID)
+                    .setLength(content.getInline().size())
+                    .build();
+            List<Extent> planned =
+                    arrangement.apply(content.hasStored() ? content.getStored().getExtentsList() : List.of(unstored));
+            if (planned.size() > StoreLimits.MAX_EXTENTS) {
+                throw Refusal.of(
+                        ErrorCode.ERROR_CODE_CONFLICT,
+                        "the file would have " + planned.size() + " extents, and at most " + StoreLimits.MAX_EXTENTS
+                                + " are allowed; try again when it has been compacted");
+            }
+            if (!content.hasStored()) {
+                return storeInline(planned);
+            }
+            List<Extent> named = new ArrayList<>();
+            content.getStored()
+                    .getExtentsList()
+                    .forEach(extent -> named.add(entries.references().addUploaded(volume, extent)));
+            referenced.addAll(named);
+            return arrangement.apply(named);
+        }
+
+        private List<Extent> storeInline(List<Extent> planned) {
+            List<Extent> result = new ArrayList<>(planned.size());
+            Entry.Builder added = Entry.newBuilder();
+            int next = 0;
+            while (next < planned.size()) {
+                Extent extent = planned.get(next++);
+                if (!isUnstored(extent)) {
+                    result.add(extent);
+                    continue;
+                }
+                ByteString bytes = bytesOf(extent);
+                if (!result.isEmpty() && canJoin(bytes, result.get(result.size() - 1))) {
+                    bytes = bytesOf(result.remove(result.size() - 1)).concat(bytes);
+                }
+                while (next < planned.size() && canJoin(bytes, planned.get(next))) {
+                    bytes = bytes.concat(bytesOf(planned.get(next++)));
+                }
+                entries.references().addInline(volume, bytes, added.getExtentsCount(), true, added);
+                result.add(added.getExtents(added.getExtentsCount() - 1));
+            }
+            referenced.addAll(added.getExtentsList());
+            return result;
+        }
+
+        private boolean isUnstored(Extent extent) {
+            return extent.getInline() && extent.getIdHigh() == context.version && extent.getIdLow() == UNSTORED_ID;
+        }
+
+        private boolean canJoin(ByteString bytes, Extent neighbour) {
+            return neighbour.getInline()
+                    && bytes.size() + neighbour.getLength() <= StoreLimits.MAX_INLINE_BYTES
+                    && rejoinedBytes < MAX_REJOINED_BYTES;
+        }
+
+        private ByteString bytesOf(Extent extent) {
+            if (isUnstored(extent)) {
+                return content.getInline().substring(extent.getOffset(), extent.getOffset() + extent.getLength());
+            }
+            rejoinedBytes += extent.getLength();
+            return entries.references().inlineBytes(volume.id, extent);
+        }
+
+        /** To be called after the entry was replaced, because its copy in the history may need the old extents. */
+        void countReferences(List<Extent> extents) {
+            entries.references().exchange(volume, referenced, extents);
+        }
+    }
+}
