@@ -13,6 +13,7 @@ import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.client.transfer.ContentReader;
 import io.moorage.client.transfer.ContentWriter;
+import io.moorage.client.transfer.ContentWriter.Cutting;
 import io.moorage.client.transfer.ContentWriter.FilePart;
 import io.moorage.client.transfer.ExtentJoiner;
 import io.moorage.client.transfer.StoredReader;
@@ -30,6 +31,7 @@ import io.moorage.protocol.v1.DeleteVersion;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ListRequest;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ListVersionsRequest;
@@ -38,6 +40,7 @@ import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.MakeDirectory;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.RemoveDirectory;
@@ -91,6 +94,11 @@ record GroupVolumeStore(
     }
 
     @Override
+    public VolumeMounts mounts() {
+        return new VolumeMounts(volume, calls, directory, channels, writer, joiner);
+    }
+
+    @Override
     public VolumeReplication replication() {
         return new VolumeReplication(this, calls);
     }
@@ -105,7 +113,11 @@ record GroupVolumeStore(
         CallOptions effective = effective(call);
         return writer.write(
                 volume,
-                new FilePart(options.contentType(), options.position(), options.keyName()),
+                new FilePart(
+                        options.contentType(),
+                        options.position(),
+                        options.keyName(),
+                        isGiven(options.posix()) ? Cutting.SPARSE : Cutting.BY_LENGTH),
                 body,
                 length,
                 effective,
@@ -124,7 +136,11 @@ record GroupVolumeStore(
         if (!options.lock().equals(ObjectLock.getDefaultInstance())) {
             put.setLock(options.lock());
         }
-        return put;
+        return isGiven(options.posix()) ? put.setPosix(options.posix()) : put;
+    }
+
+    private static boolean isGiven(PosixFields fields) {
+        return fields.getMode() != 0;
     }
 
     @Override
@@ -214,9 +230,14 @@ record GroupVolumeStore(
         Optional<ByteString> content = response.hasContent() ? Optional.of(response.getContent()) : Optional.empty();
         Runnable release = () -> {};
         CallOptions asOf = call;
-        if (entry.getSize() > PIN_ABOVE_BYTES && call.asOfVersion() != 0) {
+        // A mount frees inline bytes as soon as it writes next to them.
+        boolean needsPin = entry.getSize() > PIN_ABOVE_BYTES
+                || entry.hasPosix()
+                        && content.isEmpty()
+                        && entry.getExtentsList().stream().anyMatch(Extent::getInline);
+        if (needsPin && call.asOfVersion() != 0) {
             release = tryPinState(call);
-        } else if (entry.getSize() > PIN_ABOVE_BYTES) {
+        } else if (needsPin) {
             try {
                 PinManager.Pinned pinned = pins.pin(volume, key, version, showsHidden, call);
                 entry = pinned.pin().getEntry();
@@ -400,7 +421,7 @@ record GroupVolumeStore(
                 .addAllMetadata(sorted(options.metadata()))
                 .addAllAttributes(sorted(options.attributes()))
                 .setPrecondition(options.precondition());
-        return Command.newBuilder().setMakeDirectory(make);
+        return Command.newBuilder().setMakeDirectory(isGiven(options.posix()) ? make.setPosix(options.posix()) : make);
     }
 
     @Override
@@ -452,6 +473,9 @@ record GroupVolumeStore(
         if (!options.lock().equals(ObjectLock.getDefaultInstance())) {
             compose.setLock(options.lock());
         }
+        if (isGiven(options.posix())) {
+            compose.setPosix(options.posix());
+        }
         return change(Command.newBuilder().setCompose(compose), call);
     }
 
@@ -473,6 +497,9 @@ record GroupVolumeStore(
                 .ifPresent(attributes -> copy.setReplaceAttributes(true).addAllAttributes(sorted(attributes)));
         if (!options.lock().equals(ObjectLock.getDefaultInstance())) {
             copy.setLock(options.lock());
+        }
+        if (isGiven(options.posix())) {
+            copy.setPosix(options.posix());
         }
         return copy(copy, call).getEntry();
     }

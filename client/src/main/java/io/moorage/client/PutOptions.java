@@ -3,6 +3,7 @@ package io.moorage.client;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
 import java.util.List;
 import java.util.function.Supplier;
@@ -21,6 +22,7 @@ import java.util.function.Supplier;
  * @param lock default instance = none
  * @param position for a part of an upload: about where it will begin in the whole file, which decides the length of chunks
  * @param keyName the cluster's key that the attributes will name, see {@link io.moorage.protocol.EntryEncryption}; "": none
+ * @param posix of a file that comes from a mountable volume, whose runs of zeros become holes again; default instance = none
  */
 public record PutOptions(
         String key,
@@ -31,7 +33,33 @@ public record PutOptions(
         Supplier<List<MetadataItem>> attributes,
         ObjectLock lock,
         long position,
-        String keyName) {
+        String keyName,
+        PosixFields posix) {
+
+    /** Without POSIX fields. */
+    public PutOptions(
+            String key,
+            String contentType,
+            List<MetadataItem> metadata,
+            Precondition precondition,
+            Supplier<List<Digest>> digests,
+            Supplier<List<MetadataItem>> attributes,
+            ObjectLock lock,
+            long position,
+            String keyName) {
+        this(
+                key,
+                contentType,
+                metadata,
+                precondition,
+                digests,
+                attributes,
+                lock,
+                position,
+                keyName,
+                PosixFields.getDefaultInstance());
+    }
+
     /** For a whole file. */
     public PutOptions(
             String key,
@@ -55,7 +83,13 @@ public record PutOptions(
     }
 
     public PutOptions withKeyName(String name) {
-        return new PutOptions(key, contentType, metadata, precondition, digests, attributes, lock, position, name);
+        return new PutOptions(
+                key, contentType, metadata, precondition, digests, attributes, lock, position, name, posix);
+    }
+
+    public PutOptions withPosix(PosixFields fields) {
+        return new PutOptions(
+                key, contentType, metadata, precondition, digests, attributes, lock, position, keyName, fields);
     }
 
     public static PutOptions of(String key) {

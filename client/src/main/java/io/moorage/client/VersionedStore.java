@@ -8,6 +8,7 @@ import io.moorage.protocol.v1.ListVersionsResponse;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Part;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.Retention;
 import io.moorage.protocol.v1.VersionSelector;
@@ -38,6 +39,7 @@ public interface VersionedStore {
      * @param digests of the whole content, if known
      * @param lock default instance = none
      * @param precondition about the present entry of {@code key}, checked when the command is applied
+     * @param posix of a file that comes from a mountable volume; default instance = none
      */
     record ComposeOptions(
             String key,
@@ -48,7 +50,33 @@ public interface VersionedStore {
             List<MetadataItem> attributes,
             List<Digest> digests,
             ObjectLock lock,
-            Precondition precondition) {}
+            Precondition precondition,
+            PosixFields posix) {
+
+        /** Without POSIX fields. */
+        public ComposeOptions(
+                String key,
+                String directory,
+                List<Part> parts,
+                String contentType,
+                List<MetadataItem> metadata,
+                List<MetadataItem> attributes,
+                List<Digest> digests,
+                ObjectLock lock,
+                Precondition precondition) {
+            this(
+                    key,
+                    directory,
+                    parts,
+                    contentType,
+                    metadata,
+                    attributes,
+                    digests,
+                    lock,
+                    precondition,
+                    PosixFields.getDefaultInstance());
+        }
+    }
 
     /**
      * How to copy one file within a volume. Immutable.
@@ -63,6 +91,7 @@ public interface VersionedStore {
      * @param lock of the copy; default instance = none. The lock of the source is never copied
      * @param source precondition about the version that is copied
      * @param target precondition about the present entry of {@code to}
+     * @param posix default instance = those of the source
      */
     record CopyOptions(
             String from,
@@ -74,7 +103,34 @@ public interface VersionedStore {
             List<Digest> digests,
             ObjectLock lock,
             Precondition source,
-            Precondition target) {
+            Precondition target,
+            PosixFields posix) {
+
+        /** With the POSIX fields of the source. */
+        public CopyOptions(
+                String from,
+                VersionSelector version,
+                Optional<ByteRange> range,
+                String to,
+                Optional<UserMetadata> metadata,
+                Optional<List<MetadataItem>> attributes,
+                List<Digest> digests,
+                ObjectLock lock,
+                Precondition source,
+                Precondition target) {
+            this(
+                    from,
+                    version,
+                    range,
+                    to,
+                    metadata,
+                    attributes,
+                    digests,
+                    lock,
+                    source,
+                    target,
+                    PosixFields.getDefaultInstance());
+        }
 
         /** @param contentType may be empty @param items in any order, with unique names */
         public record UserMetadata(String contentType, List<MetadataItem> items) {}
@@ -86,7 +142,19 @@ public interface VersionedStore {
             String contentType,
             List<MetadataItem> metadata,
             List<MetadataItem> attributes,
-            Precondition precondition) {}
+            Precondition precondition,
+            PosixFields posix) {
+
+        /** Without POSIX fields. */
+        public DirectoryOptions(
+                String key,
+                String contentType,
+                List<MetadataItem> metadata,
+                List<MetadataItem> attributes,
+                Precondition precondition) {
+            this(key, contentType, metadata, attributes, precondition, PosixFields.getDefaultInstance());
+        }
+    }
 
     /**
      * Which versions to list. Immutable.

@@ -38,6 +38,9 @@ public interface VolumeStore {
     /** Reads and writes many small files at a time. */
     FileBatches batches();
 
+    /** The calls of mounts, if the volume is mountable. */
+    VolumeMounts mounts();
+
     /** The part of this volume in the replication between two sites. */
     VolumeReplication replication();
 

@@ -3,6 +3,7 @@ package io.moorage.client.form;
 import io.moorage.client.BodyLengthException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Arrays;
 
 /**
  * The next bytes of a body. Checks its announced length. Reads one byte more than it is asked for, because the last frame of an extent
@@ -45,6 +46,16 @@ public final class BodyBuffer {
             }
         }
         return Math.min(wanted, end - start);
+    }
+
+    /** Makes a range of the next bytes available. Returns its length, which is less at the end, if it has only zeros; else 0. */
+    public int zerosAt(int from, int wanted) throws IOException {
+        int length = fill(from + wanted) - from;
+        int first = start + from;
+        boolean areZeros = length > 0
+                && bytes[first] == 0
+                && Arrays.equals(bytes, first, first + length - 1, bytes, first + 1, first + length);
+        return areZeros ? length : 0;
     }
 
     /** Whether the body ends after so many of the available bytes. */

@@ -14,8 +14,10 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.CRC32C;
 
 /** Reads ranges of extents as plain bytes: requests the frames that overlap them, and decodes these as they arrive. Not thread-safe. */
@@ -26,12 +28,13 @@ public final class ExtentDecoder {
         void read(List<Extent> ranges, OutputStream out) throws IOException;
     }
 
+    /** A table has at most 8 KiB. */
+    private static final int MAX_TABLES = 128;
+
     private final Source source;
 
-    /** The table of ends that was read last, because the next range usually continues in the same extent. */
-    private Extent tableRange;
-
-    private ByteBuffer table;
+    /** Tables of ends by their ranges. The next range continues in the same extent, or returns to it in a file that was overwritten. */
+    private final Map<Extent, ByteBuffer> tables = new HashMap<>();
 
     public ExtentDecoder(Source source) {
         this.source = source;
@@ -77,11 +80,15 @@ public final class ExtentDecoder {
         if (frame == frames) {
             return wanted.getOffset();
         }
-        if (!wanted.equals(tableRange)) {
+        ByteBuffer table = tables.get(wanted);
+        if (table == null) {
             ByteArrayOutputStream bytes = new ByteArrayOutputStream(wanted.getLength());
             source.read(List.of(wanted), bytes);
             table = ByteBuffer.wrap(bytes.toByteArray());
-            tableRange = wanted;
+            if (tables.size() == MAX_TABLES) {
+                tables.clear();
+            }
+            tables.put(wanted, table);
         }
         return table.getInt((frame - 1) * Integer.BYTES);
     }

@@ -31,10 +31,22 @@ public final class ClientSession {
         low = idempotencyKey.getLeastSignificantBits();
     }
 
+    /** Continues a command that another process has numbered, and may have sent before. */
+    static Request resume(RequestId id) {
+        ClientSession session = new ClientSession(new UUID(id.getClientHigh(), id.getClientLow()));
+        session.outstanding.add(Math.min(id.getAcknowledgedBelow(), id.getSequence()));
+        Request request = session.new Request(id.getSequence());
+        request.earlierAttempts = Math.max(0, Math.min(1, id.getAttempt()));
+        return request;
+    }
+
     /** One command. Close it when it will not be sent again. */
     public final class Request implements AutoCloseable {
         private final long sequence;
         private int uncertainAttempts;
+
+        /** Those of another process. */
+        private int earlierAttempts;
 
         private Request(long sequence) {
             this.sequence = sequence;
@@ -48,7 +60,7 @@ public final class ClientSession {
                         .setClientLow(low)
                         .setSequence(sequence)
                         .setAcknowledgedBelow(outstanding.first())
-                        .setAttempt(uncertainAttempts)
+                        .setAttempt(earlierAttempts + uncertainAttempts)
                         .build();
             }
         }
@@ -56,6 +68,11 @@ public final class ClientSession {
         /** Counts the last attempt as one that may have been applied; attempts that certainly were not do not count. */
         public void uncertain() {
             uncertainAttempts++;
+        }
+
+        /** Whether an attempt of this process may have been applied, or may still be. */
+        boolean isUncertain() {
+            return uncertainAttempts > 0;
         }
 
         @Override

@@ -33,6 +33,8 @@ import io.moorage.protocol.v1.ReadLeaseRequest;
 import io.moorage.protocol.v1.ReadLeaseResponse;
 import io.moorage.protocol.v1.ReadLogRequest;
 import io.moorage.protocol.v1.ReadLogResponse;
+import io.moorage.protocol.v1.ReadTreeRequest;
+import io.moorage.protocol.v1.ReadTreeResponse;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.StatRequest;
 import io.moorage.protocol.v1.StatResponse;
@@ -103,8 +105,16 @@ public final class GroupCalls implements AutoCloseable {
                 options.withDefaultConsistency(volume.consistency()));
     }
 
-    /** Applies a command once. @throws MoorageException also if the group refuses the command */
+    /**
+     * Applies a command once.
+     *
+     * @param command the command of a mount may bring its own request id
+     * @throws MoorageException also if the group refuses the command
+     */
     public Result submit(GroupId group, Command command, CallOptions options) {
+        if (command.hasMount() && command.hasRequest()) {
+            return submit(group, command, ClientSession.resume(command.getRequest()), options);
+        }
         // A group to which the volume has migrated has a copy of this session.
         ClientSession session = options.idempotencyKey().map(ClientSession::new).orElseGet(() -> session(group));
         try (ClientSession.Request request = session.begin()) {
@@ -149,7 +159,9 @@ public final class GroupCalls implements AutoCloseable {
             throw new Redirects.Redirect(failure.getAskGroupId(), failure.getMessage(), result.getReplayed());
         }
         if (result.hasFailure()) {
-            boolean isUnknown = failure.getCode() == ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN;
+            // The group does not remember every refusal of a mount, so a delayed attempt may still succeed.
+            boolean isUnknown = failure.getCode() == ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN
+                    || command.hasMount() && request.isUncertain();
             throw new MoorageException(
                     failure.getCode(),
                     StoreMessages.reword(failure.getMessage()),
@@ -200,6 +212,18 @@ public final class GroupCalls implements AutoCloseable {
                         Call.newBuilder().setList(request.setGroupId(at).setConcern(concern)),
                 Answer::getList,
                 ListResponse::getAppliedVersion);
+    }
+
+    /** Reads files of a mountable volume. @param request all but its group and concern */
+    public ReadTreeResponse readTree(GroupId group, ReadTreeRequest.Builder request, CallOptions options) {
+        return read(
+                group,
+                request.getVolumeId(),
+                options,
+                (at, concern) ->
+                        Call.newBuilder().setReadTree(request.setGroupId(at).setConcern(concern)),
+                Answer::getReadTree,
+                ReadTreeResponse::getAppliedVersion);
     }
 
     /** Reads a page of versions. @param request all but its group and concern */

@@ -101,6 +101,9 @@ public final class Redirects {
             case PUT -> namesGroups(command.getPut().getContent().getStored());
             case APPEND -> namesGroups(command.getAppend().getContent().getStored());
             case JOIN_EXTENTS -> namesGroups(command.getJoinExtents().getJoined());
+            case MOUNT -> namesGroups(command.getMount().getContent().getStored());
+            case COMPACT_FILE ->
+                namesGroups(command.getCompactFile().getContent().getStored());
             default -> true;
         };
     }
@@ -108,6 +111,7 @@ public final class Redirects {
     /** An extent without a group is in the group that gets the command. Another one would acknowledge bytes that it does not have. */
     private static boolean namesGroups(ExtentList list) {
         return list.getExtentsList().stream()
-                .allMatch(extent -> !extent.getGroupId().isEmpty() || ExtentForms.isChunkReference(extent));
+                .allMatch(extent ->
+                        !extent.getGroupId().isEmpty() || extent.getHole() || ExtentForms.isChunkReference(extent));
     }
 }

@@ -11,6 +11,7 @@ import io.moorage.protocol.v1.Extent;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,6 +29,7 @@ public final class ContentReader implements EntryReader {
 
     private final Entry entry;
     private final Optional<ByteString> content;
+    private final List<ByteString> inlineBytes;
     private final StoredReader stored;
     private final ExtentDecoder decoder;
     private final Supplier<Optional<Entry>> relocate;
@@ -44,6 +46,22 @@ public final class ContentReader implements EntryReader {
             StoredReader stored,
             Supplier<Optional<Entry>> relocate,
             Runnable onClose) {
+        this(entry, content, List.of(), stored, relocate, onClose);
+    }
+
+    /** Reads a range that is not pinned. @param inlineBytes of the first inline extents of the entry */
+    public ContentReader(Entry entry, List<ByteString> inlineBytes, StoredReader stored) {
+        this(entry, Optional.empty(), inlineBytes, stored, Optional::empty, () -> {});
+    }
+
+    private ContentReader(
+            Entry entry,
+            Optional<ByteString> content,
+            List<ByteString> inlineBytes,
+            StoredReader stored,
+            Supplier<Optional<Entry>> relocate,
+            Runnable onClose) {
+        this.inlineBytes = inlineBytes;
         this.entry = entry;
         this.content = content;
         this.stored = stored;
@@ -73,7 +91,7 @@ public final class ContentReader implements EntryReader {
         while (true) {
             long before = counted.getCount();
             try {
-                decoder.read(ranges(located, offset + counted.getCount(), length - counted.getCount()), counted);
+                read(located, offset + counted.getCount(), length - counted.getCount(), counted);
                 return;
             } catch (MoorageException e) {
                 // Offloading a large file moves its extents for hours, so only attempts without progress count.
@@ -89,18 +107,29 @@ public final class ContentReader implements EntryReader {
         }
     }
 
-    private List<Extent> ranges(Entry entry, long offset, long length) {
+    private void read(Entry located, long offset, long length, OutputStream out) throws IOException {
         List<Extent> ranges = new ArrayList<>();
+        InterleavingStream whole = new InterleavingStream(out);
+        Iterator<ByteString> known = inlineBytes.iterator();
         long position = 0;
-        for (Extent extent : entry.getExtentsList()) {
+        for (Extent extent : located.getExtentsList()) {
+            ByteString bytes = extent.getInline() && known.hasNext() ? known.next() : null;
             long from = Math.max(offset, position);
             long to = Math.min(offset + length, position + extent.getLength());
-            if (from < to) {
+            if (from < to && extent.getHole()) {
+                whole.addZeros((int) (to - from));
+            } else if (from < to && bytes != null) {
+                whole.add(bytes.substring((int) (from - position), (int) (to - position)));
+            } else if (from < to) {
                 ranges.add(ExtentRanges.part(stored.withPlainKey(extent), (int) (from - position), (int) (to - from)));
+                whole.expect((int) (to - from));
             }
             position += extent.getLength();
         }
-        return ranges;
+        OutputStream sink = whole.begin();
+        if (!ranges.isEmpty()) {
+            decoder.read(ranges, sink);
+        }
     }
 
     @Override

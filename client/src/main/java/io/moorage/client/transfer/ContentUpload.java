@@ -57,6 +57,7 @@ public final class ContentUpload implements AutoCloseable {
 
     private boolean committed;
     private long runBytes;
+    private boolean endsAtZeros;
 
     ContentUpload(
             GroupCalls calls,
@@ -74,6 +75,11 @@ public final class ContentUpload implements AutoCloseable {
         this.keys = keys;
         this.formRevision = formRevision;
         this.startRun = startRun;
+    }
+
+    /** Sets whether an extent ends before a piece that has only zeros. */
+    void setEndsAtZeros(boolean value) {
+        endsAtZeros = value;
     }
 
     /** Sends the next bytes of a body, at least one, as a new extent. */
@@ -102,7 +108,9 @@ public final class ContentUpload implements AutoCloseable {
         run.begin(idHigh, encoder.begin(left));
         while (left > 0) {
             int length = body.fill(Math.min(left, ExtentEncoder.PIECE_BYTES));
-            left = body.endsAfter(length) ? 0 : left - length;
+            left = body.endsAfter(length) || endsAtZeros && body.zerosAt(length, ExtentEncoder.PIECE_BYTES) > 0
+                    ? 0
+                    : left - length;
             encoder.write(body.bytes(), body.offset(), length, left == 0, run::write);
             body.consume(length);
             runBytes += length;

@@ -13,6 +13,7 @@ import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
+import io.moorage.protocol.ExtentLists;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Content;
@@ -39,6 +40,9 @@ public final class ContentWriter {
     /** Memory that one permit stands for. */
     private static final int UPLOAD_BYTES = 2 << 20;
 
+    /** Leaves room for 5 TiB in long extents after the last hole. */
+    private static final int MAX_SPARSE_EXTENTS = 16_384;
+
     private final NodeChannels channels;
     private final GroupDirectory directory;
     private final GroupCalls calls;
@@ -55,9 +59,24 @@ public final class ContentWriter {
      * @param keyName the cluster's key that must protect the body; "": none. Such a body never travels in the log, which is plain, and is
      *     not deduplicated, because other files and the key of the hashes are not protected
      */
-    public record FilePart(String contentType, long position, String keyName) {
+    public record FilePart(String contentType, long position, String keyName, Cutting cutting) {
+
         /** Appended bytes are deduplicated only when they are joined: a file would run out of extents. */
         public static final long APPENDED = -1;
+
+        public FilePart(String contentType, long position, String keyName) {
+            this(contentType, position, keyName, Cutting.BY_LENGTH);
+        }
+    }
+
+    /** How a body that is not deduplicated is cut into extents. */
+    public enum Cutting {
+        /** See {@link ContentWriter#extentBytes}. */
+        BY_LENGTH,
+        /** Like BY_LENGTH, but aligned runs of 512 KiB of zeros become holes. Needs store format 11. */
+        SPARSE,
+        /** As seldom as possible, because the body is one of many in its file. */
+        WHOLE
     }
 
     /** @param maxUploads how many long bodies may be uploaded at once; each takes about 2 MiB of memory */
@@ -145,8 +164,16 @@ public final class ContentWriter {
                             "the content has more than " + StoreLimits.MAX_EXTENTS
                                     + " extents: cut it into several files");
                 }
-                int maxBytes =
-                        isChunked ? StoreLimits.MAX_EXTENT_BYTES : extentBytes(length < 0 ? body.consumed() : length);
+                boolean findsHoles = part.cutting() == Cutting.SPARSE && extents.getExtentsCount() < MAX_SPARSE_EXTENTS;
+                upload.setEndsAtZeros(findsHoles);
+                int hole = findsHoles ? skipZeros(body) : 0;
+                if (hole > 0) {
+                    extents.addAllExtents(ExtentLists.holes(hole));
+                    continue;
+                }
+                int maxBytes = isChunked || part.cutting() == Cutting.WHOLE
+                        ? StoreLimits.MAX_EXTENT_BYTES
+                        : extentBytes(length < 0 ? body.consumed() : length);
                 extents.addExtents(upload.write(body, maxBytes, part.keyName()));
             }
             extents.setOpenedAtMs(upload.finish());
@@ -170,6 +197,20 @@ public final class ContentWriter {
         } finally {
             uploads.release(permits);
         }
+    }
+
+    /** Consumes the next pieces that have only zeros, up to the length of a hole. Returns their length. */
+    private static int skipZeros(BodyBuffer body) throws IOException {
+        int skipped = 0;
+        while (skipped < ExtentLists.MAX_HOLE_BYTES) {
+            int zeros = body.zerosAt(0, ExtentEncoder.PIECE_BYTES);
+            if (zeros == 0) {
+                break;
+            }
+            body.consume(zeros);
+            skipped += zeros;
+        }
+        return skipped;
     }
 
     /** Makes the next write read the settings of a volume anew. */

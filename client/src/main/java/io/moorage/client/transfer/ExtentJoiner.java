@@ -95,6 +95,11 @@ public final class ExtentJoiner implements AutoCloseable {
         }
     }
 
+    /** Runs other work on the extents of a file in the same queue. It is dropped if the queue is full. */
+    public void inBackground(Runnable work) {
+        executor.execute(work);
+    }
+
     private boolean joinNext(
             VolumeRef volume, Supplier<Optional<EntryReader>> open, Consumer<JoinExtents.Builder> commit)
             throws IOException {
@@ -143,6 +148,7 @@ public final class ExtentJoiner implements AutoCloseable {
             for (int i = 0; i <= extents.size(); i++) {
                 boolean isShort = i < extents.size()
                         && extents.get(i).getLength() < shortBytes
+                        && !extents.get(i).getHole()
                         && !ExtentForms.isChunk(extents.get(i));
                 if (!isShort || i - first == StoreLimits.MAX_HELD_EXTENTS) {
                     if (i - first >= MIN_RUN) {

@@ -147,6 +147,7 @@ public final class FormRewrite {
     /** Leaves out borrowed extents: a clone that cut them into chunks would stop sharing them with its source. */
     private boolean needsChunks(Extent extent) {
         return !extent.getInline()
+                && !extent.getHole()
                 && !ColdPlaces.isCold(extent)
                 && !ExtentForms.isChunk(extent)
                 && !ExtentForms.hasWrappedKey(extent)

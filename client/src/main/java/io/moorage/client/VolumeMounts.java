@@ -1,0 +1,246 @@
+package io.moorage.client;
+
+import com.google.protobuf.ByteString;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.cluster.NodeReport;
+import io.moorage.client.form.BodyBuffer;
+import io.moorage.client.rpc.GroupCalls;
+import io.moorage.client.rpc.GroupDirectory;
+import io.moorage.client.rpc.NodeChannels;
+import io.moorage.client.transfer.ContentReader;
+import io.moorage.client.transfer.ContentWriter;
+import io.moorage.client.transfer.ContentWriter.Cutting;
+import io.moorage.client.transfer.ContentWriter.FilePart;
+import io.moorage.client.transfer.ExtentJoiner;
+import io.moorage.client.transfer.FragmentPlan;
+import io.moorage.client.transfer.StoredReader;
+import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.FileRef;
+import io.moorage.protocol.v1.MountCommand;
+import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.MountInfo;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.ReadCall;
+import io.moorage.protocol.v1.ReadTreeRequest;
+import io.moorage.protocol.v1.ReadTreeResponse;
+import io.moorage.protocol.v1.WriteCall;
+import io.moorage.protocol.v1.WriteRange;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out the calls of mount.proto in a mountable volume. Refusals of the file system are in the responses; all other failures are
+ * {@link MoorageException}s. The caller has checked the sender's rights for the mounted directory, and names the sender by a
+ * <em>holder</em>, see {@link MountCommand#getHolder}. Calls block. Thread-safe.
+ */
+@NullMarked
+public final class VolumeMounts {
+
+    private static final Logger LOG = LoggerFactory.getLogger(VolumeMounts.class);
+
+    /** The answer to a read. @param bytes has those of the range, from position 0; needs no closing */
+    public record RangeRead(MountResponse response, EntryReader bytes) {}
+
+    /** Makes {@link ContentWriter} discard the extents of a refused write. */
+    private static final class RefusedWrite extends MoorageException {
+
+        private static final long serialVersionUID = 1L;
+
+        private final transient MountResponse response;
+
+        RefusedWrite(MountResponse response) {
+            super(ErrorCode.ERROR_CODE_INVALID_ARGUMENT, response.getMessage());
+            this.response = response;
+        }
+    }
+
+    private final VolumeRef volume;
+    private final GroupCalls calls;
+    private final GroupDirectory directory;
+    private final NodeChannels channels;
+    private final ContentWriter writer;
+    private final ExtentJoiner joiner;
+
+    VolumeMounts(
+            VolumeRef volume,
+            GroupCalls calls,
+            GroupDirectory directory,
+            NodeChannels channels,
+            ContentWriter writer,
+            ExtentJoiner joiner) {
+        this.volume = volume;
+        this.calls = calls;
+        this.directory = directory;
+        this.channels = channels;
+        this.writer = writer;
+        this.joiner = joiner;
+    }
+
+    public FileCompaction compaction() {
+        return new FileCompaction(volume, calls, writer, this::reader);
+    }
+
+    /** Answers {@code describe}, {@code lookup}, {@code stat}, {@code list} or {@code test_lock}. Ignores {@code describe.state}. */
+    public MountResponse query(MountRequest call, ByteString holder) {
+        ReadTreeResponse answer = ask(call, holder);
+        if (!answer.getResponse().hasInfo()) {
+            return answer.getResponse();
+        }
+        MountResponse.Builder response = answer.getResponse().toBuilder();
+        MountInfo.Builder info = response.getInfoBuilder().setPosition(Long.toString(answer.getAppliedVersion()));
+        if (info.getCapacityBytes() == 0) {
+            info.setCapacityBytes(info.getUsedBytes() + freeBytes());
+        }
+        return response.build();
+    }
+
+    /** Estimates how much more the cluster can store with the replicas of the home group. */
+    private long freeBytes() {
+        if (directory.recentSnapshot().group(volume.group()).isEmpty()) {
+            directory.refresh();
+        }
+        ClusterSnapshot cluster = directory.recentSnapshot();
+        int replicas = cluster.group(volume.group())
+                .map(GroupSnapshot::replicationFactor)
+                .orElse(1);
+        return cluster.nodes().stream().mapToLong(NodeReport::expectedFreeBytes).sum() / Math.max(1, replicas);
+    }
+
+    /**
+     * Answers {@code read}. It takes no pin: extent files outlast a reader, and up to 4 MiB of inline bytes come with the answer. Reading
+     * more inline bytes fails if they are overwritten meanwhile.
+     */
+    public RangeRead read(MountRequest call, ByteString holder) {
+        ReadTreeResponse answer = ask(call, holder);
+        return new RangeRead(answer.getResponse(), reader(answer));
+    }
+
+    private EntryReader reader(ReadTreeResponse answer) {
+        return new ContentReader(
+                answer.getEntry(),
+                answer.getInlineBytesList(),
+                new StoredReader(volume, answer.getAppliedVersion(), directory, channels));
+    }
+
+    private ReadTreeResponse ask(MountRequest call, ByteString holder) {
+        // A program that holds a lock must not read from a replaced leader. Mounts cache names for a second anyway.
+        boolean trustsLease =
+                (call.hasLookup() || call.hasList()) && volume.consistency() != Consistency.CONSISTENCY_STRONG;
+        return calls.readTree(
+                volume.group(),
+                ReadTreeRequest.newBuilder()
+                        .setVolumeId(volume.id())
+                        .setHolder(holder)
+                        .setCall(call),
+                CallOptions.DEFAULT
+                        .withConsistency(trustsLease ? Consistency.CONSISTENCY_QUORUM : Consistency.CONSISTENCY_STRONG)
+                        .withAsOfVersion(call.getStateVersion()));
+    }
+
+    /**
+     * Carries out one of the other calls but {@code poll}, once for each {@code call.request}.
+     *
+     * @param body the bytes of a write, and otherwise empty. It is read to its end before anything changes
+     */
+    public MountResponse change(MountRequest call, ByteString holder, InputStream body) throws IOException {
+        MountCommand.Builder command = MountCommand.newBuilder()
+                .setCall(call.toBuilder().clearRequest())
+                .setHolder(holder);
+        long length = bytesOf(call.getWrite());
+        try {
+            if (length == 0) {
+                new BodyBuffer(body, 0).fill(0);
+                return submit(call, command);
+            }
+            WriteCall write = call.getWrite();
+            // Chunks must have a known position, and lie in one range.
+            long position = write.getRangesCount() > 1 || write.getAppend()
+                    ? FilePart.APPENDED
+                    : write.getRanges(0).getOffset();
+            String keyName = keyNameOf(write.getFileId());
+            return writer.write(
+                    volume,
+                    new FilePart("", position, keyName, Cutting.WHOLE),
+                    body,
+                    length,
+                    CallOptions.DEFAULT,
+                    content -> {
+                        MountResponse response =
+                                submit(call, command.setContent(content).setKeyName(keyName));
+                        if (response.getError() != MountError.MOUNT_ERROR_UNSPECIFIED) {
+                            throw new RefusedWrite(response);
+                        }
+                        return response;
+                    });
+        } catch (RefusedWrite e) {
+            return e.response;
+        } catch (MoorageException e) {
+            if (e.code() != ErrorCode.ERROR_CODE_CONFLICT && e.code() != ErrorCode.ERROR_CODE_UPLOAD_EXPIRED) {
+                throw e;
+            }
+            joiner.inBackground(() -> relieve(call.getWrite().getFileId()));
+            throw MoorageException.retryable(ErrorCode.ERROR_CODE_SLOW_DOWN, Reasons.of(e), Duration.ofSeconds(1));
+        }
+    }
+
+    private static long bytesOf(WriteCall write) {
+        long bytes = 0;
+        for (WriteRange range : write.getRangesList()) {
+            long more = range.getHole() ? 0 : range.getLength();
+            if (more < 0 || more > StoreLimits.MAX_MOUNT_IO_BYTES - bytes) {
+                throw new MoorageException(
+                        ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
+                        "the ranges have more than 32 MiB; write them in several calls");
+            }
+            bytes += more;
+        }
+        return bytes;
+    }
+
+    /** Returns the cluster's key that protects a file. Clusters without keys are spared this read. */
+    private String keyNameOf(long fileId) {
+        if (channels.clusterKeys().current().isEmpty()) {
+            return "";
+        }
+        ReadTreeRequest.Builder request = ReadTreeRequest.newBuilder()
+                .setVolumeId(volume.id())
+                .setFragments(ReadCall.newBuilder().setFile(FileRef.newBuilder().setId(fileId)));
+        return EntryEncryption.keyName(calls.readTree(
+                        volume.group(), request, CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM))
+                .getEntry()
+                .getAttributesList());
+    }
+
+    private MountResponse submit(MountRequest call, MountCommand.Builder mount) {
+        Command.Builder command = Command.newBuilder().setMount(mount);
+        return calls.submit(
+                        volume,
+                        call.hasRequest() ? command.setRequest(call.getRequest()) : command,
+                        CallOptions.DEFAULT)
+                .getMount();
+    }
+
+    /** Makes room in a file that has run out of extents, so that its writers need not wait for a mover that is away or has no budget. */
+    private void relieve(long fileId) {
+        try {
+            FileCompaction compaction = compaction();
+            FileCompaction.Plan plan = compaction.plan(fileId, 0);
+            if (plan.extents() >= FragmentPlan.CROWDED_EXTENTS && !plan.runs().isEmpty()) {
+                compaction.compact(fileId, plan.runs().get(0));
+            }
+        } catch (MoorageException | IOException e) {
+            LOG.debug("cannot compact file {} of volume {} now: {}", fileId, volume.name(), e.getMessage());
+        }
+    }
+}
