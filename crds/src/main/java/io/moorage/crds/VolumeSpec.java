@@ -48,6 +48,11 @@ import java.util.List;
         value = "!has(self.role) || self.role != 'Standby' || has(self.replicateTo)",
         message = "must name the other site while role is Standby",
         fieldPath = ".replicateTo")
+@ValidationRule(
+        value = "!has(oldSelf.mountable) || !oldSelf.mountable || has(self.mountable) && self.mountable",
+        message = "cannot be turned off: clone the volume into one that is not mountable",
+        fieldPath = ".mountable",
+        reason = "FieldValueForbidden")
 public record VolumeSpec(
         @JsonPropertyDescription("StorageCluster that stores the volume. Cannot be changed.")
         @Required
@@ -135,6 +140,10 @@ public record VolumeSpec(
                 "What happens to versions of files, objects and keys that are replaced or deleted. Disabled: they are discarded. Enabled: they are kept, and S3 clients can list, read and restore them. Suspended: those that were written while versioning was enabled are kept. Cannot become Disabled again while versions are kept.")
         @Default("Disabled")
         Versioning versioning,
+
+        @JsonPropertyDescription(
+                "Whether the volume can be mounted. Its keys then form a tree: directories have entries, and a name is either a file or a directory. Can be turned on while the volume is in use, but not off again. If omitted, false.")
+        Boolean mountable,
 
         @JsonPropertyDescription(
                 "Protects versions from being deleted or replaced before a date (S3 Object Lock). If omitted, versions cannot be locked.")

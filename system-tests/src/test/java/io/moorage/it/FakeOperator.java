@@ -106,6 +106,7 @@ final class FakeOperator implements AutoCloseable {
                 .setName(volume.getMetadata().getName())
                 .setConsistency(consistency)
                 .setVersioning(versioning)
+                .setMountable(Boolean.TRUE.equals(volume.getSpec().mountable()))
                 .setHistoryWindowMs(GoDuration.parse(
                                 Objects.requireNonNullElse(volume.getSpec().historyWindow(), "0s"))
                         .toMillis())

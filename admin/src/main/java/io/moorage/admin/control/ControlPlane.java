@@ -61,7 +61,8 @@ public interface ControlPlane extends AutoCloseable {
                             Optional.empty(),
                             reduction,
                             encryption,
-                            RateLimits.Update.NOTHING));
+                            RateLimits.Update.NOTHING,
+                            Optional.empty()));
         }
 
         /** A volume that is no clone. */
@@ -128,7 +129,8 @@ public interface ControlPlane extends AutoCloseable {
             Optional<Duration> historyWindow,
             Reduction reduction,
             Optional<KeyChoice> encryption,
-            RateLimits.Update rateLimits) {}
+            RateLimits.Update rateLimits,
+            Optional<Boolean> mountable) {}
 
     /** How a volume saves space; empty fields keep their present or default value. */
     record Reduction(Optional<Codec> compression, Optional<Boolean> deduplication) {}

@@ -48,6 +48,12 @@ public final class FsckCommand extends CliCommand {
                 session.info("looked for the objects of "
                         + Units.count(result.path("coldExtents").asLong(), "extent", "extents") + " in cold stores");
             }
+            long misfits = result.path("misfits").asLong();
+            if (misfits > 0) {
+                session.info("mounts do not show " + Units.count(misfits, "key", "keys")
+                        + ", whose names do not fit into a tree; rename them with `moorage mv`:");
+                result.path("misfitKeys").forEach(key -> session.info("  " + key.asText()));
+            }
             result.path("faults").forEach(fault -> session.info("fault: " + fault.asText()));
             report(lost, "not held any more by the group that stores them");
             report(leftOver, "held for more than a day, and nothing refers to them");

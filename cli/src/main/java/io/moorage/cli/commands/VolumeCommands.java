@@ -64,6 +64,16 @@ public final class VolumeCommands extends CliCommand.Group {
         return "wait=" + Math.min(timeout.toSeconds(), 30) + "s";
     }
 
+    private static String describeTree(JsonNode tree) {
+        if (!tree.path("ready").asBoolean()) {
+            return "soon: its keys are being arranged as a tree";
+        }
+        long misfits = tree.path("misfits").asLong();
+        return misfits == 0
+                ? "yes"
+                : "yes; " + Units.count(misfits, "key", "keys") + " did not fit into the tree, see `moorage fsck`";
+    }
+
     private static String quota(JsonNode quota) {
         long bytes = quota.path("bytes").asLong();
         long entries = quota.path("entries").asLong();
@@ -104,6 +114,9 @@ public final class VolumeCommands extends CliCommand.Group {
         @Option(names = "--deduplication", negatable = true, description = "store equal pieces of data only once")
         private Boolean deduplication;
 
+        @Option(names = "--mountable", description = "arrange the keys as a tree that can be mounted; cannot be undone")
+        private boolean mountable;
+
         @Option(
                 names = "--history-window",
                 paramLabel = "TIME",
@@ -137,6 +150,9 @@ public final class VolumeCommands extends CliCommand.Group {
             }
             if (deduplication != null) {
                 json.put("deduplication", deduplication);
+            }
+            if (mountable) {
+                json.put("mountable", true);
             }
             if (historyWindow != null) {
                 json.put("historyWindowSeconds", historyWindow.plusMillis(999).toSeconds());
@@ -284,6 +300,9 @@ public final class VolumeCommands extends CliCommand.Group {
                     .row("deduplication", volume.path("deduplication").asBoolean() ? "on" : "off")
                     .row("created", volume.path("createdAt").asText())
                     .row("group", volume.path("group").asText());
+            if (volume.path("mountable").asBoolean()) {
+                table.row("mountable", describeTree(volume.path("tree")));
+            }
             if (usage.path("coldBytes").asLong() > 0) {
                 table.row("cold", ByteSize.format(usage.path("coldBytes").asLong()) + " in a cold store");
             }
@@ -330,7 +349,7 @@ public final class VolumeCommands extends CliCommand.Group {
             Map<String, Object> changes = settings.json();
             if (changes.isEmpty()) {
                 throw Failure.usage(
-                        "nothing to change: give --quota, --quota-entries, --requests-per-second, --bytes-per-second, --consistency, --compression, --deduplication, --history-window or --label");
+                        "nothing to change: give --quota, --quota-entries, --requests-per-second, --bytes-per-second, --consistency, --compression, --deduplication, --mountable, --history-window or --label");
             }
             Answer<JsonNode> answer = session.client()
                     .exchange(ApiRequest.of("PATCH", path(name) + "?" + waitParameter(timeout()))

@@ -29,7 +29,7 @@ import org.jspecify.annotations.NullMarked;
  * Gives a new Volume that adopts data the {@link SavedSettings} of the deleted one, by patching its spec. That happens before the status
  * names the volume, so no client sees the data without its policy or its locks.
  *
- * <p>A field that the new Volume sets wins, except that Object Lock cannot be turned off. Kubernetes fills in defaults, so a field at
+ * <p>A field that the new Volume sets wins, except that Object Lock and mountable cannot be turned off. Kubernetes fills in defaults, so a field at
  * its default counts as set only if the API server's annotation or the records of {@code kubectl apply} name it. The patch is
  * idempotent: a Volume that has received it inherits nothing more.
  *
@@ -85,6 +85,9 @@ record SettingsInheritance(ObjectNode spec, Map<String, String> labels, List<Str
             }
         } else if (present.at("/objectLock/enabled").asBoolean()) {
             added.remove("versioning");
+        }
+        if (stored.getSpec().getMountable() && !present.path("mountable").asBoolean()) {
+            added.put("mountable", true);
         }
         boolean takesLabels = isWanted && SavedSettings.userLabels(resource).isEmpty();
         return Optional.of(

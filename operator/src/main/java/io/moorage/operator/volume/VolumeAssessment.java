@@ -95,7 +95,21 @@ record VolumeAssessment(
             return "it serves reads; writes wait until it is restored to an earlier state";
         }
         return (volume.getReplication().getFence() == 0 ? "it serves reads and writes" : "it serves reads")
-                + (volume.hasCopying() ? ", while the records of its source are copied" : "");
+                + (volume.hasCopying() ? ", while the records of its source are copied" : "")
+                + describeTree(volume);
+    }
+
+    private static String describeTree(io.moorage.protocol.v1.Volume volume) {
+        if (volume.getSpec().getMountable() && !volume.hasTree()) {
+            return "; mounts wait for the upgrade of all storage nodes";
+        }
+        if (volume.getTree().getBuilding()) {
+            return "; mounts wait until its keys are arranged as a tree";
+        }
+        return volume.getTree().getMisfits() == 0
+                ? ""
+                : "; " + volume.getTree().getMisfits()
+                        + " keys did not fit into its tree, and `moorage fsck` lists those that mounts do not show";
     }
 
     /** Adds a setting that is not applied. Its reason comes first, because API servers tell by it whether a change is done. */

@@ -517,6 +517,7 @@ final class VolumeLifecycle {
                         .name()
                         .substring("VERSIONING_STATE_".length())
                         .toLowerCase(Locale.ROOT)
+                + (spec.getMountable() ? ", mountable" : "")
                 + (spec.getHistoryWindowMs() == 0
                         ? ""
                         : ", history window of " + DurationText.format(Duration.ofMillis(spec.getHistoryWindowMs())));
@@ -555,6 +556,9 @@ final class VolumeLifecycle {
         if (window != null) {
             spec.setHistoryWindowMs(GoDuration.parse(window).toMillis());
         }
+        // A Volume that brings back a deleted one cannot undo this either.
+        spec.setMountable(
+                current.getMountable() || Boolean.TRUE.equals(volume.getSpec().mountable()));
         spec.setDedicated(volume.getSpec().isolation() == Isolation.DEDICATED);
         if (volume.getSpec().replicas() <= cluster.getSpec().nodes()) {
             spec.setReplicas(volume.getSpec().replicas());

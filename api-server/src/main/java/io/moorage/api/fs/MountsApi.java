@@ -1,0 +1,244 @@
+package io.moorage.api.fs;
+
+import com.google.common.io.ByteStreams;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.moorage.api.errors.Problem;
+import io.moorage.api.history.StateSelector;
+import io.moorage.api.http.HttpExchange;
+import io.moorage.api.kv.Watchers;
+import io.moorage.api.security.Authorizer.Permission;
+import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.api.volumes.AuthorizedVolumes;
+import io.moorage.client.BodyLengthException;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeMounts;
+import io.moorage.client.VolumeRef;
+import io.moorage.protocol.Hashes;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.DescribeCall;
+import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.RequestId;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Serves the calls of mount daemons. A call names files by their ids, so the sender needs its rights for the whole mounted directory, as for
+ * a recursive operation of the REST API. The home group then confines the call to that directory. Thread-safe.
+ */
+@NullMarked
+public final class MountsApi {
+
+    /** Fits 1024 ranges, and an extended attribute of 64 KiB, which is refused with its errno. */
+    private static final int MAX_REQUEST_BYTES = 128 << 10;
+
+    private static final int HOLDER_BYTES = 16;
+
+    private final AuthorizedVolumes volumes;
+    private final MountPolls polls;
+
+    public MountsApi(AuthorizedVolumes volumes, Watchers watchers) {
+        this.volumes = volumes;
+        this.polls = new MountPolls(watchers);
+    }
+
+    public void serve(HttpExchange exchange) throws IOException {
+        InputStream body = exchange.bodyStream();
+        MountRequest request = parse(body);
+        exchange.setOperation(
+                exchange.operation() + " " + request.getCallCase().name().toLowerCase(Locale.ROOT));
+        try {
+            new Call(exchange, request, body).run();
+        } catch (MoorageException e) {
+            Optional<MountError> error = errorOf(e);
+            if (error.isEmpty() || exchange.context().res().isCommitted()) {
+                throw e;
+            }
+            exchange.context().res().resetBuffer();
+            respond(exchange, refusal(error.get(), Reasons.of(e)), 0);
+        } finally {
+            // The server closes a connection with unread data, and the sender would miss the answer.
+            ByteStreams.exhaust(ByteStreams.limit(body, StoreLimits.MAX_MOUNT_IO_BYTES + 1L));
+        }
+    }
+
+    private static MountRequest parse(InputStream body) throws IOException {
+        try {
+            MountRequest request = MountRequest.parseDelimitedFrom(ByteStreams.limit(body, MAX_REQUEST_BYTES));
+            if (request == null || request.getCallCase() == MountRequest.CallCase.CALL_NOT_SET) {
+                throw Problem.invalid(
+                        "the body has no call that this server knows; send a MountRequest, or upgrade the API servers");
+            }
+            return request;
+        } catch (InvalidProtocolBufferException e) {
+            throw Problem.invalid("the body must begin with a MountRequest of at most 128 KiB: " + Reasons.of(e));
+        }
+    }
+
+    /** Returns the errno for a failure that repeating the call does not cure. */
+    private static Optional<MountError> errorOf(MoorageException failure) {
+        if (failure instanceof BodyLengthException) {
+            return Optional.empty();
+        }
+        return Optional.ofNullable(
+                switch (failure.code()) {
+                    case ERROR_CODE_INVALID_ARGUMENT -> MountError.MOUNT_ERROR_INVALID;
+                    case ERROR_CODE_QUOTA_EXCEEDED -> MountError.MOUNT_ERROR_QUOTA;
+                    case ERROR_CODE_DISK_FULL -> MountError.MOUNT_ERROR_NO_SPACE;
+                    case ERROR_CODE_TOO_LARGE -> MountError.MOUNT_ERROR_TOO_LARGE;
+                    case ERROR_CODE_READ_ONLY -> MountError.MOUNT_ERROR_READ_ONLY;
+                    case ERROR_CODE_LOCKED -> MountError.MOUNT_ERROR_DENIED;
+                    case ERROR_CODE_COMPACTED -> MountError.MOUNT_ERROR_STALE;
+                    case ERROR_CODE_CORRUPT -> MountError.MOUNT_ERROR_UNREADABLE;
+                    case ERROR_CODE_OUTCOME_UNKNOWN -> MountError.MOUNT_ERROR_OUTCOME_UNKNOWN;
+                    default -> null;
+                });
+    }
+
+    private static MountResponse refusal(MountError error, String message) {
+        return MountResponse.newBuilder().setError(error).setMessage(message).build();
+    }
+
+    /** Writes a response, and returns the stream for the bytes that follow it. */
+    private static OutputStream respond(HttpExchange exchange, MountResponse response, long moreBytes)
+            throws IOException {
+        int size = response.getSerializedSize();
+        long length = CodedOutputStream.computeUInt32SizeNoTag(size) + size + moreBytes;
+        exchange.context().contentType("application/x-protobuf").res().setContentLengthLong(length);
+        OutputStream out = exchange.responseStream(length);
+        response.writeDelimitedTo(out);
+        return out;
+    }
+
+    private final class Call {
+
+        private final HttpExchange exchange;
+        private final MountRequest request;
+        private final InputStream body;
+        private final String volume;
+        private final Scope mounted;
+
+        Call(HttpExchange exchange, MountRequest request, InputStream body) {
+            this.exchange = exchange;
+            this.request = request;
+            this.body = body;
+            this.volume = exchange.pathParam("volume");
+            this.mounted = Scope.below(volume, request.getRoot());
+        }
+
+        void run() throws IOException {
+            if (!request.hasWrite() && body.read() >= 0) {
+                throw Problem.invalid("bytes follow the request, and only a write has some");
+            }
+            if (request.getStateVersion() != 0
+                    || !request.getDescribe().getState().isEmpty()) {
+                exchange.authorizer().requireGrants();
+            }
+            List<Permission> toChange = permissionsToChange();
+            if (toChange.isEmpty() || request.hasRenewSession()) {
+                exchange.setRoutine();
+            }
+            exchange.authorizer().check(Permission.LIST, mounted);
+            toChange.forEach(permission -> exchange.authorizer().check(permission, mounted));
+            VolumeRef found = volumes.find(exchange, volume, request.getRoot());
+            VolumeMounts mounts = volumes.volumes().stores().apply(found).mounts();
+            if (request.hasRead()) {
+                read(mounts);
+            } else if (request.hasPoll()) {
+                respond(exchange, polls.await(volumes.volumes().keyspaces().apply(found), request), 0);
+            } else if (request.hasDescribe()) {
+                respond(exchange, describe(mounts), 0);
+            } else {
+                respond(exchange, toChange.isEmpty() ? mounts.query(request, holder()) : change(mounts), 0);
+            }
+        }
+
+        /** A reader gets no session, because its locks could stop the writers. */
+        private List<Permission> permissionsToChange() {
+            return switch (request.getCallCase()) {
+                case DESCRIBE, LOOKUP, STAT, LIST, READ, POLL, TEST_LOCK, CALL_NOT_SET -> List.of();
+                case OPEN_SESSION, RENEW_SESSION, CLOSE_SESSION, CREATE, WRITE, RELEASE, SET_LOCK ->
+                    List.of(Permission.WRITE);
+                case REMOVE, MOVE -> List.of(Permission.WRITE, Permission.DELETE);
+            };
+        }
+
+        private void read(VolumeMounts mounts) throws IOException {
+            VolumeMounts.RangeRead range = mounts.read(request, holder());
+            long length = range.response().getLength();
+            OutputStream out = respond(exchange, range.response(), length);
+            range.bytes().transferTo(0, length, out);
+            out.flush();
+        }
+
+        private MountResponse describe(VolumeMounts mounts) {
+            String state = request.getDescribe().getState();
+            long version = state.isEmpty()
+                    ? request.getStateVersion()
+                    : new StateSelector(volumes, exchange, volume).version("state", state);
+            MountResponse.Builder response = mounts
+                    .query(
+                            request.toBuilder()
+                                    .setStateVersion(version)
+                                    .setDescribe(DescribeCall.getDefaultInstance())
+                                    .build(),
+                            holder())
+                    .toBuilder();
+            if (response.hasInfo() && version == 0 && !exchange.authorizer().allows(Permission.WRITE, mounted)) {
+                response.getInfoBuilder()
+                        .setReadOnlyReason(
+                                "user '" + exchange.authorizer().principal().name() + "' may only read " + mounted
+                                        + "; ask an administrator for a grant");
+            }
+            return response.build();
+        }
+
+        private MountResponse change(VolumeMounts mounts) throws IOException {
+            if (request.getStateVersion() != 0) {
+                return refusal(
+                        MountError.MOUNT_ERROR_READ_ONLY, "an earlier state cannot change; mount the present one");
+            }
+            MountResponse.Builder described =
+                    request.hasOpenSession() ? describe(mounts).toBuilder() : MountResponse.newBuilder();
+            if (described.getError() != MountError.MOUNT_ERROR_UNSPECIFIED) {
+                return described.build();
+            }
+            MountResponse response = mounts.change(withOwnRequestId(), holder(), body);
+            return response.hasInfo() ? described.mergeFrom(response).build() : response;
+        }
+
+        /** Keeps a sender from getting or displacing the results of others. */
+        private MountRequest withOwnRequestId() {
+            if (!request.hasRequest()) {
+                return request;
+            }
+            RequestId id = request.getRequest();
+            ByteBuffer client = ByteBuffer.wrap(hash(id.getClientHigh() + " " + id.getClientLow()));
+            return request.toBuilder()
+                    .setRequest(id.toBuilder().setClientHigh(client.getLong()).setClientLow(client.getLong()))
+                    .build();
+        }
+
+        private ByteString holder() {
+            return ByteString.copyFrom(hash("holder"), 0, HOLDER_BYTES);
+        }
+
+        /** Only the last part, the root, may have a line break. */
+        private byte[] hash(String purpose) {
+            String text =
+                    String.join("\n", purpose, exchange.authorizer().principal().name(), volume, request.getRoot());
+            return Hashes.newSha256().digest(text.getBytes(StandardCharsets.UTF_8));
+        }
+    }
+}
