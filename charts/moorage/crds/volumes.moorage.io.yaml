@@ -516,6 +516,9 @@ spec:
                 description: "Quota for the number of files, objects and keys. Writes above it fail with status 507. If omitted, there is no limit. At least 1."
                 minimum: 1
                 type: integer
+              mountable:
+                description: "Whether the volume can be mounted. Its keys then form a tree: directories have entries, and a name is either a file or a directory. Can be turned on while the volume is in use, but not off again. If omitted, false."
+                type: boolean
               objectLock:
                 description: "Protects versions from being deleted or replaced before a date (S3 Object Lock). If omitted, versions cannot be locked."
                 properties:
@@ -1015,6 +1018,10 @@ spec:
             - fieldPath: .replicateTo
               message: must name the other site while role is Standby
               rule: '!has(self.role) || self.role != ''Standby'' || has(self.replicateTo)'
+            - fieldPath: .mountable
+              message: "cannot be turned off: clone the volume into one that is not mountable"
+              reason: FieldValueForbidden
+              rule: '!has(oldSelf.mountable) || !oldSelf.mountable || has(self.mountable) && self.mountable'
           status:
             description: "Observed state, written by the operator."
             properties:
@@ -1703,6 +1710,9 @@ spec:
                 description: "Quota for the number of files, objects and keys. Writes above it fail with status 507. If omitted, there is no limit. At least 1."
                 minimum: 1
                 type: integer
+              mountable:
+                description: "Whether the volume can be mounted. Its keys then form a tree: directories have entries, and a name is either a file or a directory. Can be turned on while the volume is in use, but not off again. If omitted, false."
+                type: boolean
               objectLock:
                 description: "Protects versions from being deleted or replaced before a date (S3 Object Lock). If omitted, versions cannot be locked."
                 properties:
@@ -2202,6 +2212,10 @@ spec:
             - fieldPath: .replicateTo
               message: must name the other site while role is Standby
               rule: '!has(self.role) || self.role != ''Standby'' || has(self.replicateTo)'
+            - fieldPath: .mountable
+              message: "cannot be turned off: clone the volume into one that is not mountable"
+              reason: FieldValueForbidden
+              rule: '!has(oldSelf.mountable) || !oldSelf.mountable || has(self.mountable) && self.mountable'
           status:
             description: "Observed state, written by the operator."
             properties:
