@@ -151,6 +151,12 @@ paths:
       summary: Receive changes from the volume's other site; only for Moorage's operator
       requestBody: {description: 'A length-delimited StandbyRequest of standby.proto, and then its content', required: true, content: {application/x-protobuf: {}}}
       responses: {'200': {description: A StandbyResponse}, default: {$ref: '#/components/responses/Problem'}}
+  /mounts/{volume}:
+    parameters: [{$ref: '#/components/parameters/volume'}]
+    post:
+      summary: Carry out one call of a mount daemon in a mountable volume
+      requestBody: {description: 'A length-delimited MountRequest of mount.proto, and then the bytes of a write', required: true, content: {application/x-protobuf: {}}}
+      responses: {'200': {description: 'A length-delimited MountResponse, and then the bytes of a read'}, default: {$ref: '#/components/responses/Problem'}}
   /storage/volumes/{volume}/files:
     parameters: [{$ref: '#/components/parameters/volume'}]
     get: {summary: List the top directory of a volume, responses: {'200': {$ref: '#/components/responses/Listing'}, default: {$ref: '#/components/responses/Problem'}}}
@@ -640,6 +646,7 @@ components:
         consistency: {enum: [strong, quorum, eventual]}
         compression: {enum: [none, lz4, zstd], description: 'If omitted, lz4 for a new volume, else unchanged'}
         deduplication: {type: boolean}
+        mountable: {type: boolean, description: The keys form a tree that can be mounted. Cannot be turned off}
         labels: {type: object, additionalProperties: {type: string}}
     VolumeChange:
       type: object
@@ -653,6 +660,7 @@ components:
         consistency: {enum: [strong, quorum, eventual]}
         compression: {enum: [none, lz4, zstd], description: 'If omitted, lz4 for a new volume, else unchanged'}
         deduplication: {type: boolean}
+        mountable: {type: boolean, description: The keys form a tree that can be mounted. Cannot be turned off}
         labels: {type: object, additionalProperties: {type: string}}
     NewSnapshot:
       type: object
@@ -735,6 +743,8 @@ components:
         consistency: {enum: [strong, quorum, eventual]}
         compression: {enum: [none, lz4, zstd]}
         deduplication: {type: boolean}
+        mountable: {type: boolean}
+        tree: {type: object, description: 'Only if mountable', properties: {ready: {type: boolean}, misfits: {type: integer, description: Keys that did not fit into the tree when it was built}}}
         versioning: {enum: [disabled, enabled, suspended], description: 'Of S3; spec.versioning of the Volume resource'}
         quota: {$ref: '#/components/schemas/Quota'}
         rateLimits: {$ref: '#/components/schemas/RateLimits'}

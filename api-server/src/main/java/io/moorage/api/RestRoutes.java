@@ -31,6 +31,7 @@ import io.moorage.api.feed.NotificationTargetsApi;
 import io.moorage.api.feed.WebhooksApi;
 import io.moorage.api.files.FileReads;
 import io.moorage.api.files.FileWrites;
+import io.moorage.api.fs.MountsApi;
 import io.moorage.api.history.HistoryApi;
 import io.moorage.api.history.SnapshotsApi;
 import io.moorage.api.kv.ChangesApi;
@@ -65,6 +66,7 @@ final class RestRoutes {
                 server, access.plane(), policies, new VolumesApi(volumes), new UsersApi(users, policies)));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
         routes.addAll(files(volumes));
+        routes.add(post("/mounts/{volume}", WRITES_ENTRIES, new MountsApi(volumes, watchers)::serve));
         routes.addAll(history(volumes));
         routes.addAll(keys(volumes, watchers));
         routes.addAll(raft(new RaftApi(volumes, watchers, config.keys().defaultVolume())));

@@ -85,7 +85,8 @@ public final class VolumesApi {
             String compression,
             Boolean deduplication,
             ControlPlane.KeyChoice encryption,
-            RateLimitsBody rateLimits) {
+            RateLimitsBody rateLimits,
+            Boolean mountable) {
         UpdateBody settings() {
             return new UpdateBody(
                     quota,
@@ -96,7 +97,8 @@ public final class VolumesApi {
                     compression,
                     deduplication,
                     encryption,
-                    rateLimits);
+                    rateLimits,
+                    mountable);
         }
     }
 
@@ -119,7 +121,8 @@ public final class VolumesApi {
             String compression,
             Boolean deduplication,
             ControlPlane.KeyChoice encryption,
-            RateLimitsBody rateLimits) {
+            RateLimitsBody rateLimits,
+            Boolean mountable) {
         /** Sets the missing fields to what a new volume has. Keeps history window, compression and deduplication: changing them discards or rewrites data. */
         UpdateBody withDefaults() {
             return new UpdateBody(
@@ -133,7 +136,8 @@ public final class VolumesApi {
                     compression,
                     deduplication,
                     encryption,
-                    RateLimitsBody.withDefaults(rateLimits));
+                    RateLimitsBody.withDefaults(rateLimits),
+                    mountable);
         }
     }
 
@@ -240,7 +244,8 @@ public final class VolumesApi {
                 Optional.ofNullable(body.historyWindowSeconds()).map(VolumesApi::historyWindow),
                 reduction(body.compression(), body.deduplication()),
                 keyChoice(exchange, body.encryption()),
-                RateLimitsBody.update(body.rateLimits()));
+                RateLimitsBody.update(body.rateLimits()),
+                Optional.ofNullable(body.mountable()));
     }
 
     public void delete(HttpExchange exchange) throws IOException {
@@ -338,6 +343,16 @@ public final class VolumesApi {
                 "compression",
                 form.getCodec().name().substring("CODEC_".length()).toLowerCase(Locale.ROOT));
         json.put("deduplication", form.getDeduplicate());
+        json.put("mountable", volume.getSpec().getMountable());
+        if (volume.getSpec().getMountable()) {
+            json.put(
+                    "tree",
+                    ordered(
+                            "ready",
+                            volume.hasTree() && !volume.getTree().getBuilding(),
+                            "misfits",
+                            volume.getTree().getMisfits()));
+        }
         ChangeRetention changes = volume.getSpec().getChanges();
         json.put(
                 "changes",

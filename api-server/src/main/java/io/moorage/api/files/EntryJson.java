@@ -1,12 +1,15 @@
 package io.moorage.api.files;
 
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.PosixFields;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 
 /** A file or directory as JSON, and as headers. */
@@ -41,6 +44,28 @@ final class EntryJson {
                     Base64.getEncoder().encodeToString(digest.getValue().toByteArray()));
         }
         json.put("digests", digests);
+        if (entry.hasPosix()) {
+            json.put("posix", of(entry.getPosix()));
+        }
+        return json;
+    }
+
+    private static Map<String, Object> of(PosixFields fields) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put(
+                "type",
+                switch (FileModes.type(fields)) {
+                    case FileModes.DIRECTORY -> "directory";
+                    case FileModes.LINK -> "symlink";
+                    case FileModes.FIFO -> "fifo";
+                    case FileModes.SOCKET -> "socket";
+                    default -> "file";
+                });
+        json.put("mode", String.format(Locale.ROOT, "0%03o", fields.getMode() & FileModes.PERMISSION_BITS));
+        json.put("modeInherited", fields.getInheritedMode());
+        json.put("uid", Integer.toUnsignedLong(fields.getUid()));
+        json.put("gid", Integer.toUnsignedLong(fields.getGid()));
+        json.put("mtime", FileModes.instant(fields.getModified()).toString());
         return json;
     }
 

@@ -211,6 +211,8 @@ public final class FileReads {
         json.put("lostExtents", check.extents().lost());
         json.put("leftOverExtents", check.extents().leftOver());
         json.put("coldExtents", check.coldExtents());
+        json.put("misfits", references.getMisfits());
+        json.put("misfitKeys", references.getMisfitKeysList());
         json.put(
                 "faults",
                 Stream.concat(references.getFaultsList().stream(), check.coldFaults().stream())

@@ -76,7 +76,7 @@ public record StateSelector(AuthorizedVolumes volumes, HttpExchange exchange, St
     }
 
     /** Returns the version of a state that is written as the name of a snapshot or as a time. A snapshot wins. */
-    long version(String field, String state) {
+    public long version(String field, String state) {
         if (state == null || state.isEmpty()) {
             throw Problem.invalid("'" + field + "' is missing; give the name of a snapshot, or a time such as -15m");
         }

@@ -99,7 +99,10 @@ public final class AuditLog {
         int status = context.statusCode();
         boolean refused = status == UNAUTHORIZED || status == FORBIDDEN;
         if (!log.isInfoEnabled()
-                || !refused && !reads && READING_METHODS.contains(context.req().getMethod())) {
+                || !refused
+                        && !reads
+                        && (exchange.isRoutine()
+                                || READING_METHODS.contains(context.req().getMethod()))) {
             return;
         }
         Authorizer authorizer = exchange.authorizer();

@@ -57,6 +57,7 @@ public final class HttpExchange {
     private String operation;
     private Authorizer authorizer = Authorizer.anonymous();
     private int bufferedKib;
+    private boolean isRoutine;
     /** Null: the signature does not cover the body. */
     private byte[] bodySha256;
 
@@ -84,6 +85,15 @@ public final class HttpExchange {
 
     public void setOperation(String name) {
         operation = name;
+    }
+
+    /** Makes the audit log treat a POST as a read, because it changes nothing that users see. */
+    public void setRoutine() {
+        isRoutine = true;
+    }
+
+    boolean isRoutine() {
+        return isRoutine;
     }
 
     /** Decides what the sender may do. Allows nothing until the front end has authenticated the request. */

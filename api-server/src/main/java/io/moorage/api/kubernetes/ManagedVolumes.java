@@ -126,6 +126,7 @@ final class ManagedVolumes {
                 .setCodec(Codec.valueOf(
                         "CODEC_" + resource.getSpec().compression().name()))
                 .setDeduplicate(resource.getSpec().deduplication());
+        spec.setMountable(Boolean.TRUE.equals(resource.getSpec().mountable()));
         spec.setHistoryWindowMs(known.getSpec().getHistoryWindowMs());
         return known.toBuilder().setSpec(spec).build();
     }

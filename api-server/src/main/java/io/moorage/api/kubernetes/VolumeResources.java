@@ -83,6 +83,7 @@ final class VolumeResources {
                         .map(VolumeResources::compression)
                         .orElse(null))
                 .deduplication(request.reduction().deduplication().orElse(null))
+                .mountable(request.settings().mountable().orElse(null))
                 .changes(request.settings().changes().map(VolumeResources::feed).orElse(null))
                 .historyWindow(request.settings()
                         .historyWindow()
@@ -199,6 +200,9 @@ final class VolumeResources {
                 .deduplication()
                 .filter(wanted -> !wanted.equals(spec.deduplication()))
                 .ifPresent(wanted -> patch.set("/spec/deduplication", wanted));
+        update.mountable()
+                .filter(wanted -> wanted != Boolean.TRUE.equals(spec.mountable()))
+                .ifPresent(wanted -> patch.set("/spec/mountable", wanted));
         update.changes()
                 .filter(changes -> !changes.equals(retention(spec.changes())))
                 .ifPresent(changes -> patch.set("/spec/changes", feed(changes)));

@@ -10,6 +10,7 @@ import io.moorage.client.FileBatches;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VolumeHistory;
+import io.moorage.client.VolumeMounts;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeReplication;
 import io.moorage.client.VolumeStore;
@@ -92,6 +93,11 @@ final class AuthorizedStore implements VolumeStore {
     @Override
     public FileBatches batches() {
         throw new UnsupportedOperationException("only backups use batches");
+    }
+
+    @Override
+    public VolumeMounts mounts() {
+        throw new UnsupportedOperationException("only mounts use these calls, and they check rights by themselves");
     }
 
     @Override
