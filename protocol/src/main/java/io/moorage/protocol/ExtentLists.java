@@ -32,6 +32,20 @@ public final class ExtentLists {
         return range;
     }
 
+    /** Whether a range has bytes, and all of them are in holes of the list. */
+    public static boolean isHole(List<Extent> extents, long offset, long length) {
+        long position = 0;
+        for (Extent extent : extents) {
+            position += extent.getLength();
+            if (position > offset && !extent.getHole()) {
+                return false;
+            } else if (position >= offset + length) {
+                return length > 0;
+            }
+        }
+        return false;
+    }
+
     public static List<Extent> holes(long length) {
         return cut(List.of(), 0, length);
     }

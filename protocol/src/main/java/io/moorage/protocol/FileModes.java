@@ -1,6 +1,7 @@
 package io.moorage.protocol;
 
 import io.moorage.protocol.v1.FileTimestamp;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.PosixFieldsOrBuilder;
 import java.time.Instant;
 import org.jspecify.annotations.NullMarked;
@@ -43,5 +44,10 @@ public final class FileModes {
         return Instant.ofEpochSecond(
                 Math.max(Instant.MIN.getEpochSecond(), Math.min(Instant.MAX.getEpochSecond(), time.getSeconds())),
                 time.getNanos());
+    }
+
+    /** Returns the fields that a copy of a file gets too: all but the id and the change time. */
+    public static PosixFields portable(PosixFields fields) {
+        return fields.toBuilder().clearFileId().clearChanged().build();
     }
 }

@@ -116,7 +116,7 @@ final class FileFields {
         removeMetadata(entry, PosixMetadata.SYMLINK);
     }
 
-    /** Carries out chmod, chown, utimens, setxattr and removexattr. @throws MountRefusal if an extended attribute cannot be changed */
+    /** Carries out chmod, chown, utimens, setxattr and removexattr. Throws {@link MountRefusal} if an attribute cannot be changed. */
     static void change(Entry.Builder entry, PosixChange change, long timeMs) {
         PosixFields.Builder fields = entry.getPosixBuilder().setChanged(time(timeMs));
         if (change.hasPermissions()) {
@@ -195,10 +195,7 @@ final class FileFields {
     static boolean isSame(Entry one, Entry other) {
         return !one.hasPosix()
                 || !other.hasPosix()
-                || (restorable(one).equals(restorable(other)) && one.getImplied() == other.getImplied());
-    }
-
-    private static PosixFields restorable(Entry entry) {
-        return entry.getPosix().toBuilder().clearFileId().clearChanged().build();
+                || (FileModes.portable(one.getPosix()).equals(FileModes.portable(other.getPosix()))
+                        && one.getImplied() == other.getImplied());
     }
 }

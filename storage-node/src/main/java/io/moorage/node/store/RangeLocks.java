@@ -42,7 +42,7 @@ final class RangeLocks {
                         .getLocksList();
     }
 
-    /** Returns a lock that forbids another one. @param wanted with its session */
+    /** Returns a lock that forbids another one, which must name its session. */
     static Optional<RangeLock> conflict(List<RangeLock> locks, RangeLock wanted) {
         return locks.stream()
                 .filter(held -> wanted.getMode() != Mode.MODE_UNSPECIFIED

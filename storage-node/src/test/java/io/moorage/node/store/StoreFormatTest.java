@@ -25,6 +25,7 @@ import io.moorage.protocol.v1.VolumeSpec;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -53,7 +54,8 @@ class StoreFormatTest {
         "7, -477482939915495751",
         "8, 2832315470417473992",
         "9, -6703258250786125331",
-        "10, 8371633729979045552"
+        "10, 8371633729979045552",
+        "11, 3967670116821037554"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -66,6 +68,19 @@ class StoreFormatTest {
             }
         }
         assertThat(hash).isEqualTo(expected);
+    }
+
+    @Test
+    void mountableVolumesWriteTheSameBytesAsInAllBuildsOfFormat11() {
+        for (long seed = 1; seed <= 8; seed++) {
+            TreeSimulation simulation = new TreeSimulation(seed, true);
+            for (int step = 0; step < 200; step++) {
+                simulation.step();
+            }
+            hash = 31 * (31 * hash + simulation.group.hash)
+                    + simulation.group.store.position().hash();
+        }
+        assertThat(hash).isEqualTo(-437674007876345000L);
     }
 
     /** Returns what a store is created from, as if it had been raised to a format before its first log entry. */

@@ -107,7 +107,7 @@ public final class MountValidator {
         }
     }
 
-    /** @throws Refusal INVALID_ARGUMENT unless the key can be that of a mounted directory */
+    /** Refuses with INVALID_ARGUMENT unless the key can be that of a mounted directory. */
     public static void checkRoot(String root) {
         KeyRules.prefix("root", root);
         if (!TreePaths.isDirectory(root) || !TreePaths.isPath(root)) {
@@ -149,7 +149,7 @@ public final class MountValidator {
         }
     }
 
-    /** @throws Refusal INVALID_ARGUMENT */
+    /** Refuses with INVALID_ARGUMENT a lock that is malformed. */
     public static void checkLock(RangeLock lock) {
         if (lock.getFirst() < 0 || lock.getLast() < lock.getFirst() || lock.getMode() == RangeLock.Mode.UNRECOGNIZED) {
             throw Refusal.invalid("the lock is from " + Long.toUnsignedString(lock.getFirst()) + " to "

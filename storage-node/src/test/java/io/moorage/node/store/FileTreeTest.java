@@ -1,0 +1,147 @@
+package io.moorage.node.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.moorage.node.kv.MemoryKeyValueStore;
+import io.moorage.protocol.FileModes;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.TreePaths;
+import io.moorage.protocol.v1.BuildTree;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.CreateCall;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ExtendedAttribute;
+import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.MoveCall;
+import io.moorage.protocol.v1.PosixChange;
+import io.moorage.protocol.v1.Put;
+import io.moorage.protocol.v1.VolumeSpec;
+import io.moorage.protocol.v1.WriteCall;
+import io.moorage.protocol.v1.WriteRange;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What {@link FileTreeProperties} does not reach: limits, costs, damage, and groups of an earlier format. */
+class FileTreeTest {
+
+    private final TreeStore group = new TreeStore();
+    private final long volume =
+            group.create(VolumeSpec.newBuilder().setName("v").setMountable(true));
+    private final long session = group.openSession(volume, 1_000_000);
+
+    private MountResponse call(MountRequest.Builder call) {
+        return group.call(volume, call.setSession(session));
+    }
+
+    private MountResponse create(long directory, String name, int mode) {
+        return call(MountRequest.newBuilder()
+                .setCreate(CreateCall.newBuilder()
+                        .setDirectoryId(directory)
+                        .setName(name)
+                        .setMode(mode)));
+    }
+
+    private static long id(MountResponse response) {
+        return response.getFile().getPosix().getFileId();
+    }
+
+    private MountError change(long file, PosixChange.Builder fields) {
+        return call(MountRequest.newBuilder()
+                        .setWrite(WriteCall.newBuilder().setFileId(file).setFields(fields)))
+                .getError();
+    }
+
+    private static PosixChange.Builder attribute(String name, int bytes) {
+        return PosixChange.newBuilder()
+                .setSetAttribute(
+                        ExtendedAttribute.newBuilder().setName(name).setValue(ByteString.copyFrom(new byte[bytes])));
+    }
+
+    private static MountRequest.Builder moving(String from, long directory, String to) {
+        return MountRequest.newBuilder()
+                .setMove(MoveCall.newBuilder()
+                        .setFromDirectoryId(TreePaths.ROOT_ID)
+                        .setFromName(from)
+                        .setToDirectoryId(directory)
+                        .setToName(to));
+    }
+
+    @Test
+    void theSettingWaitsForFormat11() {
+        SingleVolume old = new SingleVolume(new MemoryKeyValueStore(), 10);
+        old.configure(VolumeSpec.newBuilder().setMountable(true));
+        old.apply(SingleVolume.put("a/b", "x"));
+        old.apply(SingleVolume.put("a", "x"));
+        assertThat(TreeStore.entries(old.store.view(), SingleVolume.ID, 0).values())
+                .hasSize(2)
+                .noneMatch(Entry::hasPosix);
+
+        old.raise(StoreLimits.TREE_FORMAT);
+        old.apply(Command.newBuilder().setBuildTree(BuildTree.newBuilder().setLimit(100)));
+        assertThat(TreeStore.entries(old.store.view(), SingleVolume.ID, 0).values())
+                .hasSize(3)
+                .allMatch(Entry::hasPosix);
+        assertThat(old.store.view().checkReferences(SingleVolume.ID).getFaultsList())
+                .isEmpty();
+    }
+
+    @Test
+    void limitsGiveTheErrorsOfAFileSystem() {
+        long file = id(create(TreePaths.ROOT_ID, "f", FileModes.REGULAR));
+        assertThat(create(file, "x", FileModes.REGULAR).getError()).isEqualTo(MountError.MOUNT_ERROR_NOT_DIRECTORY);
+        assertThat(create(TreePaths.ROOT_ID, "n".repeat(256), FileModes.REGULAR).getError())
+                .isEqualTo(MountError.MOUNT_ERROR_NAME_TOO_LONG);
+        assertThat(List.of("", ".", "..", "a/b", "a\0"))
+                .allMatch(name ->
+                        create(TreePaths.ROOT_ID, name, FileModes.REGULAR).getError()
+                                == MountError.MOUNT_ERROR_INVALID);
+        assertThat(create(TreePaths.ROOT_ID, "device", 0020600).getError()).isEqualTo(MountError.MOUNT_ERROR_INVALID);
+        assertThat(change(file, attribute("user.a", 10_000))).isEqualTo(MountError.MOUNT_ERROR_UNSPECIFIED);
+        assertThat(change(file, attribute("user.a", 1).setAttributeMustBeNew(true)))
+                .isEqualTo(MountError.MOUNT_ERROR_EXISTS);
+        assertThat(change(file, attribute("user.b", 10_000))).isEqualTo(MountError.MOUNT_ERROR_NO_SPACE);
+        assertThat(change(file, attribute("trusted.b", 1))).isEqualTo(MountError.MOUNT_ERROR_INVALID);
+        assertThat(call(MountRequest.newBuilder()
+                                .setWrite(WriteCall.newBuilder().setFileId(file).setTruncateTo(6L << 40)))
+                        .getError())
+                .isEqualTo(MountError.MOUNT_ERROR_TOO_LARGE);
+
+        long deepest = TreePaths.ROOT_ID;
+        for (int i = 0; i < 4; i++) {
+            deepest = id(create(deepest, "n".repeat(255), FileModes.DIRECTORY));
+        }
+        create(id(create(TreePaths.ROOT_ID, "d", FileModes.DIRECTORY)), "n".repeat(255), FileModes.REGULAR);
+        assertThat(call(moving("d", deepest, "longer")).getError()).isEqualTo(MountError.MOUNT_ERROR_NAME_TOO_LONG);
+        assertThat(TreeStore.entries(group.store.view(), volume, 0)).containsKey("d/");
+        assertThat(group.store.view().checkReferences(volume).getFaultsList()).isEmpty();
+    }
+
+    @Test
+    void aWriteAndARenameLeaveTheRecordsOfOtherExtentsAlone() {
+        group.apply(
+                volume,
+                Command.newBuilder()
+                        .setPut(Put.newBuilder()
+                                .setKey("f")
+                                .setContent(group.upload(ByteString.copyFrom(new byte[5000]), 10))));
+        long file = TreeStore.entries(group.store.view(), volume, 0)
+                .get("f")
+                .getPosix()
+                .getFileId();
+        Command.Builder write = TreeStore.command(MountRequest.newBuilder()
+                .setSession(session)
+                .setWrite(WriteCall.newBuilder()
+                        .setFileId(file)
+                        .addRanges(WriteRange.newBuilder().setOffset(1005).setLength(20))));
+        write.getMountBuilder().setContent(group.upload(ByteString.copyFrom(new byte[20]), 20));
+        for (Command.Builder command : List.of(
+                write, TreeStore.command(moving("f", TreePaths.ROOT_ID, "g").setSession(session)))) {
+            int before = group.mutations;
+            assertThat(group.apply(volume, command).getMount().hasFile()).isTrue();
+            assertThat(group.mutations - before).isLessThan(20);
+        }
+    }
+}
