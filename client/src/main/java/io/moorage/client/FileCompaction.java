@@ -57,7 +57,7 @@ public final class FileCompaction {
         return read(ReadTreeRequest.newBuilder().setFragmentedAfter(after)).getFileIdsList();
     }
 
-    /** @param ownerId of the volume */
+    /** Reads the extents of a file and chooses its runs. {@code ownerId} is that of the volume. */
     public Plan plan(long fileId, long ownerId) {
         Entry file = read(ReadTreeRequest.newBuilder().setLayoutOf(fileId)).getEntry();
         return new Plan(

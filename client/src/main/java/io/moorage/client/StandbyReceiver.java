@@ -1,5 +1,7 @@
 package io.moorage.client;
 
+import com.google.common.collect.Iterables;
+import com.google.common.io.ByteSource;
 import com.google.common.io.ByteStreams;
 import io.moorage.client.VersionedStore.ComposeOptions;
 import io.moorage.client.VersionedStore.CopyOptions;
@@ -7,6 +9,7 @@ import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.replication.RoleChanges;
 import io.moorage.client.replication.WriteLeases;
 import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.BeginRound;
 import io.moorage.protocol.v1.ByteRange;
@@ -16,6 +19,7 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Part;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
@@ -46,6 +50,11 @@ final class StandbyReceiver {
     private static final Precondition ALWAYS = Precondition.getDefaultInstance();
     private static final Pattern UPLOAD = Pattern.compile("[0-9a-f]{1,64}");
     private static final int PAGE = 1000;
+
+    /** A put with fields turns runs of zeros into holes. */
+    private static final Entry SPARSE_PART = Entry.newBuilder()
+            .setPosix(PosixFields.newBuilder().setMode(FileModes.REGULAR))
+            .build();
     /** The store refuses a retention that has ended. One that ends within this time is left out. */
     private static final Duration MIN_RETENTION = Duration.ofMinutes(1);
 
@@ -73,7 +82,8 @@ final class StandbyReceiver {
                 response.setState(replication.update(own -> RoleChanges.observe(own, request.getGreet())).toBuilder()
                                 .clearFence())
                         .setEncrypted(replication.read().getSpec().getForm().getKeyGeneration() > 0)
-                        .setKnowsKeyNames(true);
+                        .setKnowsKeyNames(true)
+                        .setKnowsPosixFields(true);
             case BEGIN -> response.setState(begin(request.getBegin()));
             case ADVANCE ->
                 replication.set(inRound(replication.read(), request.getAdvance())
@@ -83,7 +93,9 @@ final class StandbyReceiver {
             case PUT -> put(visible(request.getPut().getKey()), request.getPut());
             case DELETE -> delete(visible(request.getDelete()));
             case MEASURE_UPLOAD -> response.setUploadedBytes(size(parts()));
-            case PUT_PART -> put(partKey(request.getPutPart()), Entry.getDefaultInstance());
+            case PUT_PART ->
+                put(partKey(request.getPutPart()), request.getSparse() ? SPARSE_PART : Entry.getDefaultInstance());
+            case PUT_ROOT -> store.mounts().putRoot(request.getPutRoot(), fenced);
             case COMPLETE_UPLOAD -> complete(request.getCompleteUpload());
             case OPERATION_NOT_SET ->
                 throw invalid("the request has no operation that this version knows; upgrade this site");
@@ -133,7 +145,8 @@ final class StandbyReceiver {
                                     entry.getContentType(),
                                     entry.getMetadataList(),
                                     entry.getAttributesList(),
-                                    ALWAYS),
+                                    ALWAYS,
+                                    entry.getPosix()),
                             fenced);
         } else if (request.getContent().getBaseKey().isEmpty()) {
             putBody(key, entry);
@@ -147,9 +160,16 @@ final class StandbyReceiver {
         if (length < 0) {
             throw invalid("content.length is " + Long.toUnsignedString(length) + "; send the file in parts");
         }
-        CheckedInputStream content = new CheckedInputStream(ByteStreams.limit(body, length), new CRC32C());
+        boolean isHole = request.getContent().getHole();
+        if (isHole && length > StoreLimits.MAX_COMPOSED_BYTES) {
+            throw invalid("content.length is " + length + "; a hole has at most 5 TiB");
+        }
+        CheckedInputStream checked = new CheckedInputStream(ByteStreams.limit(body, length), new CRC32C());
+        InputStream content = isHole ? zeros(length) : checked;
         Supplier<List<Digest>> verifiedDigests = () -> {
-            verify((int) content.getChecksum().getValue());
+            if (!isHole) {
+                verify((int) checked.getChecksum().getValue());
+            }
             return entry.getDigestsList();
         };
         String keyName =
@@ -163,10 +183,18 @@ final class StandbyReceiver {
                                 verifiedDigests,
                                 entry::getAttributesList,
                                 lock(entry))
-                        .withKeyName(keyName),
+                        .withKeyName(keyName)
+                        .withPosix(entry.getPosix()),
                 content,
                 length,
                 fenced);
+    }
+
+    private static InputStream zeros(long length) throws IOException {
+        byte[] block = new byte[StoreLimits.BLOCK_BYTES];
+        return ByteSource.concat(Iterables.cycle(ByteSource.wrap(block)))
+                .slice(0, length)
+                .openStream();
     }
 
     private void verify(int crc32c) {
@@ -196,7 +224,8 @@ final class StandbyReceiver {
                                 entry.getDigestsList(),
                                 lock(entry),
                                 ALWAYS,
-                                ALWAYS),
+                                ALWAYS,
+                                entry.getPosix()),
                         fenced.withAsOfVersion(content.getBaseVersion()));
     }
 
@@ -232,7 +261,8 @@ final class StandbyReceiver {
                                 entry.getAttributesList(),
                                 entry.getDigestsList(),
                                 lock(entry),
-                                ALWAYS),
+                                ALWAYS,
+                                entry.getPosix()),
                         fenced);
     }
 

@@ -16,25 +16,32 @@ import io.moorage.client.transfer.ExtentJoiner;
 import io.moorage.client.transfer.FragmentPlan;
 import io.moorage.client.transfer.StoredReader;
 import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.FileRef;
+import io.moorage.protocol.v1.MakeDirectory;
 import io.moorage.protocol.v1.MountCommand;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountInfo;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.ReadCall;
 import io.moorage.protocol.v1.ReadTreeRequest;
 import io.moorage.protocol.v1.ReadTreeResponse;
+import io.moorage.protocol.v1.StatRequest;
+import io.moorage.protocol.v1.StatResponse;
 import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,7 +56,7 @@ public final class VolumeMounts {
 
     private static final Logger LOG = LoggerFactory.getLogger(VolumeMounts.class);
 
-    /** The answer to a read. @param bytes has those of the range, from position 0; needs no closing */
+    /** The answer to a read. {@code bytes} has those of the range, from position 0, and needs no closing. */
     public record RangeRead(MountResponse response, EntryReader bytes) {}
 
     /** Makes {@link ContentWriter} discard the extents of a refused write. */
@@ -89,6 +96,26 @@ public final class VolumeMounts {
 
     public FileCompaction compaction() {
         return new FileCompaction(volume, calls, writer, this::reader);
+    }
+
+    /** Returns the fields of the root directory; empty if the volume was not mountable in the state that the call names. */
+    public Optional<PosixFields> root(CallOptions call) {
+        StatRequest.Builder request = StatRequest.newBuilder()
+                .setVolumeId(volume.id())
+                .setKey(TreePaths.ROOT_ENTRY)
+                .setHidden(true);
+        StatResponse found =
+                calls.stat(volume.group(), request, call.withDefaultConsistency(Consistency.CONSISTENCY_QUORUM));
+        return found.getEntry().hasPosix() ? Optional.of(found.getEntry().getPosix()) : Optional.empty();
+    }
+
+    /** Gives the root directory the fields of another one. A volume that is not mountable keeps them until it is. */
+    public void putRoot(PosixFields fields, CallOptions call) {
+        if (!root(call).map(FileModes::portable).equals(Optional.of(FileModes.portable(fields)))) {
+            MakeDirectory.Builder root =
+                    MakeDirectory.newBuilder().setKey(TreePaths.ROOT_ENTRY).setPosix(fields);
+            calls.submit(volume, Command.newBuilder().setHidden(true).setMakeDirectory(root), call);
+        }
     }
 
     /** Answers {@code describe}, {@code lookup}, {@code stat}, {@code list} or {@code test_lock}. Ignores {@code describe.state}. */

@@ -28,6 +28,7 @@ import java.util.List;
 /** Speaks mount.proto to an API server, as a mount daemon does. Sends each request once. Not thread-safe. */
 final class MountCalls {
 
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
     record Answer(MountResponse response, byte[] bytes) {}
 
     private final RestClient rest;

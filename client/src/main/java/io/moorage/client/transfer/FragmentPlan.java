@@ -39,7 +39,7 @@ public final class FragmentPlan {
     /** These bytes must come with the list of extents, because writes free them at once. */
     private static final int MAX_RUN_INLINE_BYTES = StoreLimits.MAX_CARRIED_BYTES * 3 / 4;
 
-    /** A range of a file. @param mayChunk whether a deduplicated volume may cut the copy into chunks */
+    /** A range of a file. {@code mayChunk} says whether a deduplicated volume may cut the copy into chunks. */
     public record Run(long offset, int length, long gainBytes, boolean mayChunk) {}
 
     private final List<Extent> extents;
