@@ -16,6 +16,7 @@ public final class JobKindLabels {
             "backup",
             "migration",
             "rewrite",
+            "compaction",
             "balance",
             "tiering",
             "cold-release",

@@ -26,6 +26,7 @@ public enum JobKind {
     /** Has a lane for each group, because clones of one source must get their own copies one after the other. */
     MIGRATION(   "migration",   1,  4, Turn.ONE_STEP),
     REWRITE(     "rewrite",     1,  4, Turn.ONE_STEP),
+    COMPACTION(  "compaction",  2,  4, Turn.ONE_STEP),
     BALANCE(     "move",        1,  1, Turn.ONE_STEP),
     /** All work on cold stores has one lane, so that no offload is under way while their bytes are counted. */
     TIERING(     "cold",        1,  1, Turn.ONE_STEP),

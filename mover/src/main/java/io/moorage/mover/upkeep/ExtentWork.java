@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
 
-/** Finds the work on extents in groups: releases, audits, moves between groups, and rewrites. */
+/** Finds the work on extents in groups: releases, audits, moves between groups, rewrites, and compactions. */
 @NullMarked
 public final class ExtentWork implements SurveyJob.Finder {
     /** How long to skip a group in which a move found no extents. Other groups may have extents in it that nothing refers to. */
@@ -46,6 +46,9 @@ public final class ExtentWork implements SurveyJob.Finder {
         view.forEachVolume((home, volume) -> {
             if (volume.getOutdatedExtents() > 0) {
                 found.start(new RewriteJob(cluster, home, volume));
+            }
+            if (volume.getTree().getFragmentedFiles() > 0) {
+                found.start(new CompactionJob(cluster, home, volume));
             }
         });
         if (MoveJob.obstacle(cluster, snapshot).isPresent()) {

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.placement.SpaceBalance;
 import io.moorage.client.CallOptions;
+import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeStore;
 import io.moorage.mover.assignment.AssignedCluster;
@@ -15,10 +16,13 @@ import io.moorage.mover.jobs.ByteBudget;
 import io.moorage.mover.jobs.JobKind;
 import io.moorage.mover.jobs.JobRunner;
 import io.moorage.mover.relocation.GroupMove;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Pace;
+import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.ClusterAccess;
 import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.JobState;
 import io.moorage.protocol.v1.JobStatus;
@@ -28,6 +32,7 @@ import io.moorage.protocol.v1.Upkeep;
 import io.moorage.testkit.InProcessCluster;
 import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
+import io.moorage.testkit.TestTree;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -159,6 +164,36 @@ class UpkeepTest {
         await().atMost(Duration.ofMinutes(1))
                 .pollInSameThread()
                 .until(() -> runUntil(() -> job(JobKind.REWRITE).isEmpty()));
+    }
+
+    @Test
+    void compactionFreesDeadBytesAndJoinsFragments() throws IOException {
+        VolumeStore store = fill("compacted");
+        TestTree tree = new TestTree(nodes.client(), store);
+        long file = tree.create(TreePaths.ROOT_ID, "table", FileModes.REGULAR, "");
+        tree.write(file, 0, TestFiles.content("table", 4 << 20));
+        tree.write(file, 1000, TestFiles.content("most", 3 << 20));
+        for (int i = 0; i < 40; i++) {
+            tree.write(file, (3 << 20) + 8192L * i, TestFiles.content("page", 4096));
+        }
+        Entry before = store.stat("table", CallOptions.DEFAULT).orElseThrow();
+        Map<String, String> files = TestTree.describe(store);
+        assign(1, Upkeep.newBuilder());
+        await().atMost(Duration.ofMinutes(1))
+                .pollInSameThread()
+                .until(() -> runUntil(() -> hasMoved(JobKind.COMPACTION)));
+        restart();
+        await().atMost(Duration.ofMinutes(1))
+                .pollInSameThread()
+                .until(() -> runUntil(() -> store.replication().read().getTree().getFragmentedFiles() == 0));
+        try (EntryReader reader = store.open("table", CallOptions.DEFAULT).orElseThrow()) {
+            assertThat(reader.entry().getVersion()).isEqualTo(before.getVersion());
+            assertThat(reader.entry().getExtentsList())
+                    .hasSizeLessThan(5)
+                    .allMatch(extent -> extent.getStoredLength() < 4 << 20 || extent.getLength() == 4 << 20);
+        }
+        assertThat(TestTree.describe(store)).isEqualTo(files);
+        assertWhole(store);
     }
 
     @Test
