@@ -32,7 +32,12 @@ final class EntryWriter {
     static final CallOptions OPTIONS = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(60));
 
     /** @param precondition about the entry that the volume has */
-    record Write(String key, TreeNode node, Precondition precondition) {}
+    record Write(String key, TreeNode node, Precondition precondition) {
+
+        Write {
+            precondition = precondition.toBuilder().setReproduces(true).build();
+        }
+    }
 
     /** Learns how each write has ended. Called by several threads. */
     interface Listener {
@@ -94,7 +99,8 @@ final class EntryWriter {
                     entry.getContentType(),
                     entry.getMetadataList(),
                     entry.getAttributesList(),
-                    write.precondition));
+                    write.precondition,
+                    entry.getPosix()));
             unrefused.put(write.key, write);
         }
         store.batches()
@@ -131,7 +137,7 @@ final class EntryWriter {
     }
 
     private ByteString smallContent(TreeNode file) throws IOException {
-        ByteString content = ByteString.EMPTY;
+        ByteString content = file.target().orElse(ByteString.EMPTY);
         for (String blob : file.content()) {
             content = content.concat(UnsafeByteOperations.unsafeWrap(repository.load(blob)));
         }
@@ -168,7 +174,8 @@ final class EntryWriter {
                         entry::getDigestsList,
                         entry::getAttributesList,
                         remaining(entry.getLock()))
-                .withKeyName(EntryEncryption.keyName(entry.getAttributesList()));
+                .withKeyName(EntryEncryption.keyName(entry.getAttributesList()))
+                .withPosix(entry.getPosix());
     }
 
     /** A retention that has ended cannot be set again. */

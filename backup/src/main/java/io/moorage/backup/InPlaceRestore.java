@@ -1,6 +1,7 @@
 package io.moorage.backup;
 
 import com.google.common.io.BaseEncoding;
+import com.google.protobuf.ByteString;
 import io.moorage.backup.EntryWriter.Write;
 import io.moorage.backup.RestoreReport.Outcome;
 import io.moorage.backup.TreeReader.KeyedNode;
@@ -9,8 +10,10 @@ import io.moorage.backup.repository.StoredBackup;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
+import io.moorage.client.RangeInputStream;
 import io.moorage.client.VolumeStore;
 import io.moorage.protocol.BulkCrypto;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.Pace;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Precondition;
@@ -161,7 +164,10 @@ public final class InPlaceRestore implements VolumeCopy {
                 break;
             }
             Optional<Entry> former = pass.base.take(next.key());
-            Optional<Entry> now = options.isDryRun ? former : pass.present.take(next.key());
+            // Writing a file creates its directory as an implied one.
+            Optional<Entry> now = options.isDryRun
+                    ? former
+                    : pass.present.take(next.key()).filter(entry -> former.isPresent() || !entry.getImplied());
             limit.count(next.node().size());
             comparisons.add(workers.submit(next.node().size(), () -> compare(next, former, now, pace)));
         }
@@ -200,10 +206,18 @@ public final class InPlaceRestore implements VolumeCopy {
         return Optional.empty();
     }
 
-    /** A change of attributes, such as S3 tags, keeps the version, so preconditions miss it. */
+    /** A change of attributes, such as S3 tags, or of POSIX fields keeps the version, so preconditions miss it. */
     private static boolean isChanged(Optional<Entry> former, Optional<Entry> now) {
         return !now.map(Entry::getVersion).equals(former.map(Entry::getVersion))
-                || !now.map(Entry::getAttributesList).equals(former.map(Entry::getAttributesList));
+                || !now.map(Entry::getAttributesList).equals(former.map(Entry::getAttributesList))
+                || now.isPresent() && !hasSameFields(now.get(), former.orElseThrow());
+    }
+
+    /** An entry from before its volume became mountable has no fields, and equals any. */
+    private static boolean hasSameFields(Entry one, Entry other) {
+        return !one.hasPosix()
+                || !other.hasPosix()
+                || FileModes.portable(one.getPosix()).equals(FileModes.portable(other.getPosix()));
     }
 
     private static Precondition unchangedSince(Optional<Entry> former) {
@@ -219,6 +233,7 @@ public final class InPlaceRestore implements VolumeCopy {
                 || !saved.getContentType().equals(entry.getContentType())
                 || !saved.getMetadataList().equals(entry.getMetadataList())
                 || !saved.getAttributesList().equals(entry.getAttributesList())
+                || !hasSameFields(saved, entry)
                 || !saved.getDigestsList().equals(entry.getDigestsList())) {
             return false;
         }
@@ -232,12 +247,15 @@ public final class InPlaceRestore implements VolumeCopy {
     /** Hashes a file of the volume in the pieces that a backup cuts, and compares with the ids of the blobs. Downloads nothing. */
     private boolean hasContent(TreeNode node, String key, CallOptions state, Pace pace) throws IOException {
         long pieceBytes = VolumeBackup.pieceBytes(node.size());
-        if (node.content().size() != (node.size() + pieceBytes - 1) / pieceBytes) {
+        if (node.target().isEmpty() && node.content().size() != (node.size() + pieceBytes - 1) / pieceBytes) {
             return false;
         }
         try (EntryReader reader = store.open(key, state).orElse(null)) {
             if (reader == null || reader.entry().getSize() != node.size()) {
                 return false;
+            }
+            if (node.target().isPresent()) {
+                return node.target().get().equals(ByteString.readFrom(new RangeInputStream(reader, 0, node.size())));
             }
             long offset = 0;
             for (String blob : node.content()) {
@@ -318,7 +336,9 @@ public final class InPlaceRestore implements VolumeCopy {
         if (options.isDryRun) {
             return Outcome.DELETED;
         }
-        Precondition unchanged = unchangedSince(Optional.of(entry));
+        Precondition unchanged = unchangedSince(Optional.of(entry)).toBuilder()
+                .setReproduces(true)
+                .build();
         try {
             if (key.endsWith("/")) {
                 store.versions().deleteDirectoryMarker(key, unchanged, EntryWriter.OPTIONS);

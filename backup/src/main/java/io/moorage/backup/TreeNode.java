@@ -7,14 +7,17 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.common.collect.Range;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.PosixMetadata;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
 import java.math.BigInteger;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A file or directory in a tree of a repository.
@@ -32,6 +35,9 @@ import java.util.Map;
  * @param hasBlobDigest true if the entry's last digest is omitted, because it is the SHA-256 that names its only blob; else null. Hashes
  *     do not compress, and every change of a file stores the nodes of all its neighbours again
  * @param exactName the part of the key; null if {@link KeyNames#decode} derives it from the name
+ * @param linkTarget of a symbolic link
+ * @param rawLinkTarget the same, only if it is not UTF-8
+ * @param specialEntry takes the place of the attribute with the entry in links, FIFOs and sockets, on which Linux allows none
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -50,12 +56,19 @@ record TreeNode(
         List<String> content,
         String subtree,
         @JsonProperty("moorage_blob_digest") Boolean hasBlobDigest,
-        @JsonProperty("moorage_name") String exactName) {
+        @JsonProperty("moorage_name") String exactName,
+        @JsonProperty("linktarget") String linkTarget,
+        @JsonProperty("linktarget_raw") byte[] rawLinkTarget,
+        @JsonProperty("moorage_entry") byte[] specialEntry) {
     private static final String FILE = "file";
     private static final String DIRECTORY = "dir";
+    private static final String LINK = "symlink";
     private static final int DEFAULT_FILE_MODE = 0644;
     private static final int DEFAULT_DIRECTORY_MODE = 0755;
     private static final long GO_DIRECTORY = 1L << 31;
+    private static final long GO_SYMLINK = 1L << 27;
+    private static final long GO_NAMED_PIPE = 1L << 25;
+    private static final long GO_SOCKET = 1L << 24;
     private static final long GO_SETUID = 1L << 23;
     private static final long GO_SETGID = 1L << 22;
     private static final long GO_STICKY = 1L << 20;
@@ -67,29 +80,73 @@ record TreeNode(
 
     record Attribute(String name, byte[] value) {}
 
+    /** Describes a regular file, a FIFO or a socket. */
     static TreeNode file(String name, Entry entry, List<String> content) {
-        Map<String, String> metadata = metadata(entry);
-        Instant written = Instant.ofEpochMilli(entry.getModifiedAtMs());
-        String time = mtime(metadata, written);
+        return switch (FileModes.type(entry.getPosix())) {
+            case FileModes.FIFO -> special(name, "fifo", GO_NAMED_PIPE, entry, null);
+            case FileModes.SOCKET -> special(name, "socket", GO_SOCKET, entry, null);
+            default -> regular(name, entry, content);
+        };
+    }
+
+    static TreeNode link(String name, Entry entry, ByteString target) {
+        return special(name, LINK, GO_SYMLINK, entry, target);
+    }
+
+    private static TreeNode regular(String name, Entry entry, List<String> content) {
         int last = entry.getDigestsCount() - 1;
         boolean hasBlobDigest =
                 last >= 0 && content.size() == 1 && entry.getDigests(last).equals(digestOf(content.get(0)));
         return new TreeNode(
                 name,
                 FILE,
-                PosixMetadata.mode(metadata, false).orElse(DEFAULT_FILE_MODE),
-                time,
-                time,
-                written.toString(),
-                0,
-                0,
+                permissions(entry, false),
+                mtime(entry),
+                mtime(entry),
+                ctime(entry).toString(),
+                uid(entry),
+                gid(entry),
                 BigInteger.valueOf(entry.getVersion()),
                 entry.getSize(),
                 attributes(hasBlobDigest ? entry.toBuilder().removeDigests(last).build() : entry),
                 content,
                 null,
                 hasBlobDigest ? true : null,
+                null,
+                null,
+                null,
                 null);
+    }
+
+    /** @param target null, unless it is a link. Restic keeps blobs only for regular files, so the target is in the node */
+    private static TreeNode special(String name, String type, long goType, Entry entry, ByteString target) {
+        return new TreeNode(
+                name,
+                type,
+                goType | permissions(entry, false),
+                mtime(entry),
+                mtime(entry),
+                ctime(entry).toString(),
+                uid(entry),
+                gid(entry),
+                BigInteger.valueOf(entry.getVersion()),
+                entry.getSize(),
+                null,
+                List.of(),
+                null,
+                null,
+                null,
+                target == null ? null : target.toStringUtf8(),
+                target == null || target.isValidUtf8() ? null : target.toByteArray(),
+                described(entry).toByteArray());
+    }
+
+    private static long uid(Entry entry) {
+        return Integer.toUnsignedLong(entry.getPosix().getUid());
+    }
+
+    private static long gid(Entry entry) {
+        return Integer.toUnsignedLong(entry.getPosix().getGid());
     }
 
     private static Map<String, String> metadata(Entry entry) {
@@ -98,16 +155,24 @@ record TreeNode(
         return metadata;
     }
 
-    private static String mtime(Map<String, String> metadata, Instant written) {
-        return PosixMetadata.mtime(metadata)
-                .filter(TIMES::contains)
-                .orElse(written)
-                .toString();
+    private static Instant ctime(Entry entry) {
+        return Instant.ofEpochMilli(entry.getModifiedAtMs());
     }
 
-    private static long directoryMode(int unixMode) {
-        return GO_DIRECTORY
-                | ((unixMode & 04000) == 0 ? 0 : GO_SETUID)
+    private static String mtime(Entry entry) {
+        Optional<Instant> time = entry.hasPosix()
+                ? Optional.of(FileModes.instant(entry.getPosix().getModified()))
+                : PosixMetadata.mtime(metadata(entry));
+        return time.filter(TIMES::contains).orElse(ctime(entry)).toString();
+    }
+
+    /** Permissions that no writer has chosen would make a restored file writable for all users of its machine. */
+    private static long permissions(Entry entry, boolean isDirectory) {
+        int unixMode = entry.hasPosix() && !entry.getPosix().getInheritedMode()
+                ? entry.getPosix().getMode()
+                : PosixMetadata.mode(metadata(entry), isDirectory)
+                        .orElse(isDirectory ? DEFAULT_DIRECTORY_MODE : DEFAULT_FILE_MODE);
+        return ((unixMode & 04000) == 0 ? 0 : GO_SETUID)
                 | ((unixMode & 02000) == 0 ? 0 : GO_SETGID)
                 | ((unixMode & 01000) == 0 ? 0 : GO_STICKY)
                 | (unixMode & 0777);
@@ -122,37 +187,58 @@ record TreeNode(
 
     /** @param entry of the directory; null if only entries below it exist */
     static TreeNode directory(String name, Entry entry, String subtree) {
-        Map<String, String> metadata = entry == null ? Map.of() : metadata(entry);
-        Instant written = Instant.ofEpochMilli(entry == null ? 0 : entry.getModifiedAtMs());
-        String time = mtime(metadata, written);
+        Entry known = entry == null ? Entry.getDefaultInstance() : entry;
         return new TreeNode(
                 name,
                 DIRECTORY,
-                directoryMode(PosixMetadata.mode(metadata, true).orElse(DEFAULT_DIRECTORY_MODE)),
-                time,
-                time,
-                written.toString(),
-                0,
-                0,
+                GO_DIRECTORY | permissions(known, true),
+                mtime(known),
+                mtime(known),
+                ctime(known).toString(),
+                uid(known),
+                gid(known),
                 BigInteger.ZERO,
                 0,
                 entry == null ? null : attributes(entry),
                 null,
                 subtree,
                 null,
+                null,
+                null,
+                null,
                 null);
     }
 
+    /** The file's own attributes are in the entry too, where one that has its name cannot displace it. */
     private static List<Attribute> attributes(Entry entry) {
-        Entry described = Entry.newBuilder()
+        List<Attribute> attributes =
+                new ArrayList<>(List.of(new Attribute(ENTRY, described(entry).toByteArray())));
+        entry.getPosix().getAttributesList().stream()
+                .filter(own -> !own.getName().equals(ENTRY))
+                .forEach(own -> attributes.add(
+                        new Attribute(own.getName(), own.getValue().toByteArray())));
+        return attributes;
+    }
+
+    private static Entry described(Entry entry) {
+        Entry.Builder described = Entry.newBuilder()
                 .setKind(entry.getKind())
                 .setContentType(entry.getContentType())
                 .addAllMetadata(entry.getMetadataList())
                 .addAllDigests(entry.getDigestsList())
                 .addAllAttributes(entry.getAttributesList())
-                .setLock(entry.getLock())
-                .build();
-        return List.of(new Attribute(ENTRY, described.toByteArray()));
+                .setLock(entry.getLock());
+        return (entry.hasPosix() ? described.setPosix(FileModes.portable(entry.getPosix())) : described).build();
+    }
+
+    /** Returns the target of a symbolic link, which is the content of its entry; empty for other nodes. */
+    Optional<ByteString> target() {
+        return type.equals(LINK) && linkTarget != null
+                ? Optional.of(
+                        rawLinkTarget == null
+                                ? ByteString.copyFromUtf8(linkTarget)
+                                : ByteString.copyFrom(rawLinkTarget))
+                : Optional.empty();
     }
 
     @JsonIgnore
@@ -174,23 +260,21 @@ record TreeNode(
     /** Metadata of the entry; the default instance if the node is not one, such as a directory of which only entries below it exist. */
     @JsonIgnore
     Entry entry() {
-        if (attributes != null) {
-            for (Attribute attribute : attributes) {
-                if (attribute.name().equals(ENTRY)) {
-                    try {
-                        Entry entry = Entry.parseFrom(attribute.value());
-                        return Boolean.TRUE.equals(hasBlobDigest)
-                                ? entry.toBuilder()
-                                        .addDigests(digestOf(content.get(0)))
-                                        .build()
-                                : entry;
-                    } catch (InvalidProtocolBufferException e) {
-                        throw new IllegalArgumentException("the metadata of '" + name + "' cannot be read", e);
-                    }
-                }
-            }
+        byte[] described = attributes == null
+                ? specialEntry
+                : attributes.stream()
+                        .filter(attribute -> attribute.name().equals(ENTRY))
+                        .map(Attribute::value)
+                        .findFirst()
+                        .orElse(null);
+        try {
+            Entry entry = described == null ? Entry.getDefaultInstance() : Entry.parseFrom(described);
+            return Boolean.TRUE.equals(hasBlobDigest)
+                    ? entry.toBuilder().addDigests(digestOf(content.get(0))).build()
+                    : entry;
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("the metadata of '" + name + "' cannot be read", e);
         }
-        return Entry.getDefaultInstance();
     }
 
     /** Whether this is the same state of a file. The time tells apart equal versions of a group that was recovered or created anew. */
@@ -216,6 +300,9 @@ record TreeNode(
                 content,
                 subtree,
                 hasBlobDigest,
-                part);
+                part,
+                linkTarget,
+                rawLinkTarget,
+                specialEntry);
     }
 }

@@ -6,6 +6,8 @@ import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.PosixFields;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -35,6 +37,9 @@ final class TreeReader {
     private final Deque<Level> levels = new ArrayDeque<>();
     private KeyedNode next;
 
+    /** Null if it cannot be read. */
+    private TreeNode top;
+
     /**
      * @param tree blob of the volume's top directory
      * @param prefix only entries whose keys begin with it are read
@@ -58,7 +63,9 @@ final class TreeReader {
         TreeReader empty = new TreeReader(repository, prefix, onDamage);
         for (TreeNode node : empty.readableNodes("", backup.tree())) {
             if (node.isDirectory()) {
-                return new TreeReader(repository, node.subtree(), prefix, onDamage);
+                TreeReader reader = new TreeReader(repository, node.subtree(), prefix, onDamage);
+                reader.top = node;
+                return reader;
             }
         }
         return empty;
@@ -96,6 +103,14 @@ final class TreeReader {
             return node.name();
         }
         return node.keyPart() + (node.isDirectory() ? "/" : "");
+    }
+
+    /** Returns the fields of the top directory, if the volume was mountable. */
+    Optional<PosixFields> root() {
+        return Optional.ofNullable(top)
+                .map(TreeNode::entry)
+                .filter(Entry::hasPosix)
+                .map(Entry::getPosix);
     }
 
     /** The present entry; empty after the last one. */

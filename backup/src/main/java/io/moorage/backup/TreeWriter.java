@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.backup.repository.BlobType;
 import io.moorage.backup.repository.Repository;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.EntryKind;
+import io.moorage.protocol.v1.PosixFields;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -166,11 +168,19 @@ final class TreeWriter {
         return repository.save(BlobType.TREE, json, json.length);
     }
 
+    /** Gives the top directory the fields that it has in a mountable volume. */
+    void setRoot(PosixFields fields) {
+        open.get(0).entry = Entry.newBuilder()
+                .setKind(EntryKind.ENTRY_KIND_DIRECTORY)
+                .setPosix(fields)
+                .build();
+    }
+
     /** Ends the volume. @return its top directory */
     TreeNode finish(String name) throws IOException {
         leave(1);
         writeClosed(0);
-        return TreeNode.directory(name, null, write(current()));
+        return TreeNode.directory(name, current().entry, write(current()));
     }
 
     /** Writes the directory that has the volume, and what else belongs to the backup. */

@@ -8,9 +8,13 @@ import io.moorage.backup.repository.StoredBackup;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
+import io.moorage.client.RangeInputStream;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
+import io.moorage.protocol.ExtentLists;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.Pace;
+import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ErrorCode;
@@ -137,19 +141,32 @@ public final class VolumeBackup implements VolumeCopy {
     public boolean step(Pace pace) throws IOException, InterruptedException {
         if (!hasBegun) {
             previous = readPrevious();
+            store.mounts().root(asOf).ifPresent(trees::setRoot);
             hasBegun = true;
         }
         List<Entry> page = new ArrayList<>();
         Map<String, CompletableFuture<List<String>>> contents = new HashMap<>();
+        Map<String, CompletableFuture<ByteString>> links = new HashMap<>();
         List<Entry> changed = new ArrayList<>();
         StepLimit limit = new StepLimit();
         while (!limit.isReached()
                 && listing.peek().isPresent()
                 && (previous == null || previous.skipTo(listing.peek().get().getKey(), limit))) {
             Entry entry = listing.next().orElseThrow();
-            Optional<List<String>> known = knownContent(entry);
+            Optional<TreeNode> unchanged = unchangedNode(entry);
+            Optional<List<String>> known = unchanged.map(TreeNode::content);
             boolean isSaved = entry.getLeaseId() == 0;
-            boolean isCopied = isSaved && known.isEmpty() && entry.getKind() != EntryKind.ENTRY_KIND_DIRECTORY;
+            boolean isLink = FileModes.type(entry.getPosix()) == FileModes.LINK;
+            if (isSaved && isLink) {
+                Optional<ByteString> target = unchanged.flatMap(TreeNode::target);
+                links.put(
+                        entry.getKey(),
+                        target.isPresent()
+                                ? CompletableFuture.completedFuture(target.get())
+                                : workers.submit(0, () -> readLink(entry)));
+            }
+            boolean isCopied =
+                    isSaved && !isLink && known.isEmpty() && entry.getKind() != EntryKind.ENTRY_KIND_DIRECTORY;
             limit.count(isCopied ? entry.getSize() : 0);
             if (isSaved) {
                 page.add(entry);
@@ -163,7 +180,7 @@ public final class VolumeBackup implements VolumeCopy {
         }
         // The trees wait for the copies, so all of these start first.
         startCopies(changed, contents, pace);
-        addToTrees(page, contents);
+        addToTrees(page, contents, links);
         Workers.awaitAll(running);
         running = contents.values();
         boolean hasMore = listing.peek().isPresent();
@@ -267,7 +284,10 @@ public final class VolumeBackup implements VolumeCopy {
         }
     }
 
-    private void addToTrees(List<Entry> page, Map<String, CompletableFuture<List<String>>> contents)
+    private void addToTrees(
+            List<Entry> page,
+            Map<String, CompletableFuture<List<String>>> contents,
+            Map<String, CompletableFuture<ByteString>> links)
             throws IOException {
         for (Entry entry : page) {
             entries++;
@@ -275,6 +295,9 @@ public final class VolumeBackup implements VolumeCopy {
             String key = entry.getKey();
             if (entry.getKind() == EntryKind.ENTRY_KIND_DIRECTORY) {
                 trees.addDirectory(key, entry);
+            } else if (links.containsKey(key)) {
+                trees.addFile(
+                        key, links.get(key).thenApply(target -> TreeNode.link(TreePaths.name(key), entry, target)));
             } else {
                 String name = key.substring(key.lastIndexOf('/') + 1);
                 trees.addFile(
@@ -332,13 +355,25 @@ public final class VolumeBackup implements VolumeCopy {
         pace.take(length);
     }
 
-    /** Returns the content of a file in the previous backup, if that has the same version and the repository has all its blobs. */
-    private Optional<List<String>> knownContent(Entry entry) throws IOException {
+    private ByteString readLink(Entry link) throws IOException {
+        try (EntryReader reader = open(link.getKey())) {
+            return ByteString.readFrom(new RangeInputStream(reader, 0, link.getSize()));
+        }
+    }
+
+    private EntryReader open(String key) {
+        return store.open(key, asOf)
+                .orElseThrow(() -> new MoorageException(
+                        ErrorCode.ERROR_CODE_INTERNAL, "'" + key + "' is listed and does not exist"));
+    }
+
+    /** Returns the node of a file in the previous backup, if that has the same version and the repository has all its blobs. */
+    private Optional<TreeNode> unchangedNode(Entry entry) throws IOException {
         Optional<TreeNode> node = previous == null ? Optional.empty() : previous.take(entry.getKey());
         return node.filter(found -> !found.isDirectory())
                 .filter(file -> file.hasVersionOf(entry))
-                .map(TreeNode::content)
-                .filter(blobs -> blobs.stream().allMatch(blob -> repository.contains(BlobType.DATA, blob)));
+                .filter(file -> file.content() != null
+                        && file.content().stream().allMatch(blob -> repository.contains(BlobType.DATA, blob)));
     }
 
     /** Stores the content of a file. @return its blobs, later; null if the file cannot be read */
@@ -364,9 +399,7 @@ public final class VolumeBackup implements VolumeCopy {
 
     private List<String> copy(String key, long start, long length, Pace pace) throws IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
-            try (EntryReader reader = store.open(key, asOf)
-                    .orElseThrow(() -> new MoorageException(
-                            ErrorCode.ERROR_CODE_INTERNAL, "'" + key + "' is listed and does not exist"))) {
+            try (EntryReader reader = open(key)) {
                 return copy(reader, start, length, pace);
             } catch (MoorageException e) {
                 if (attempt == ATTEMPTS) {
@@ -382,8 +415,16 @@ public final class VolumeBackup implements VolumeCopy {
             throws IOException, InterruptedException {
         List<String> blobs = new ArrayList<>();
         int pieceBytes = pieceBytes(reader.entry().getSize());
+        // The blob of all pieces that lie in holes.
+        String zeros = null;
         for (long offset = start; offset < start + length; offset += pieceBytes) {
             int piece = (int) Math.min(pieceBytes, start + length - offset);
+            if (piece == pieceBytes && ExtentLists.isHole(reader.entry().getExtentsList(), offset, piece)) {
+                zeros = zeros == null ? repository.save(BlobType.DATA, new byte[piece], piece) : zeros;
+                blobs.add(zeros);
+                unchangedBytes.addAndGet(piece);
+                continue;
+            }
             throttle(piece, pace);
             ByteArrayOutputStream content = new ByteArrayOutputStream(piece);
             reader.transferTo(offset, piece, content);

@@ -158,6 +158,7 @@ public final class VolumeRestore {
             saved = TreeReader.of(repository, backup, prefix, damage::add);
             present = new VolumeListing(store, prefix, EntryWriter.OPTIONS);
             writer = new EntryWriter(repository, store, listener());
+            saved.root().ifPresent(fields -> store.mounts().putRoot(fields, EntryWriter.OPTIONS));
         }
 
         @Override
@@ -184,7 +185,10 @@ public final class VolumeRestore {
                     && saved.peek().isPresent()
                     && present.skipTo(saved.peek().get().key(), limit)) {
                 KeyedNode next = saved.peek().get();
-                if (present.take(next.key()).isPresent()) {
+                // A file that was written before its directory has left an implied one, without the saved fields.
+                if (present.take(next.key())
+                        .filter(entry -> !entry.getImplied())
+                        .isPresent()) {
                     limit.count(0);
                     count(next.node().size());
                     skippedBytes.addAndGet(next.node().size());

@@ -3,6 +3,7 @@ package io.moorage.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.backup.InPlaceRestore.Options;
 import io.moorage.backup.RestoreReport.Outcome;
 import io.moorage.backup.repository.Repository;
@@ -11,18 +12,23 @@ import io.moorage.backup.repository.StoredBackup;
 import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.PosixChange;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.testkit.OneNodeCluster;
 import io.moorage.testkit.TestFiles;
+import io.moorage.testkit.TestTree;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -104,6 +110,62 @@ class BackupNamesTest {
         long written = volume.stat("of another program", CALL).orElseThrow().getModifiedAtMs();
         assertThat(describe(restored.resolve("of another program")))
                 .isEqualTo("100644 " + Instant.ofEpochMilli(written));
+    }
+
+    @Test
+    void filesOfAMountableVolumeKeepTheirTypesAndFields() throws Exception {
+        VolumeStore volume = CLUSTER.volume("tree");
+        TestTree tree = new TestTree(CLUSTER.client(), volume).withSamples();
+        Map<String, String> saved = TestTree.describe(volume);
+        try (Repository repository = Repository.open(
+                PercentNamedBackup.location(directory.resolve("repository")),
+                PercentNamedBackup.PASSWORD,
+                Access.APPEND)) {
+            assertThat(backUp(volume, repository)).as("holes are not read").isLessThan(TestTree.SPARSE_BYTES / 2);
+            assertThat(backUp(volume, repository)).isZero();
+            StoredBackup backup = repository.backups().get(0);
+            for (boolean isMountable : List.of(true, false)) {
+                VolumeStore copy = CLUSTER.newVolume();
+                if (isMountable) {
+                    new TestTree(CLUSTER.client(), copy);
+                }
+                new VolumeRestore(repository, backup).run(copy, "");
+                new TestTree(CLUSTER.client(), copy);
+                assertThat(TestTree.describe(copy)).isEqualTo(saved);
+                assertThat(VolumeCheck.run(CLUSTER.client(), copy.volume(), false)
+                                .references()
+                                .getFaultsList())
+                        .isEmpty();
+                if (isMountable) {
+                    assertThat(TestTree.allocatedBytes(copy, "d/sparse")).isLessThanOrEqualTo(1 << 20);
+                }
+            }
+
+            tree.change(tree.idOf("d/run"), PosixChange.newBuilder().setUid(0));
+            tree.write(tree.idOf("d/sparse"), 1 << 20, new byte[] {3});
+            volume.delete("d/link", ALWAYS, CALL);
+            tree.create(tree.create(tree.idOf("d/"), "link", FileModes.DIRECTORY, ""), "f", FileModes.REGULAR, "");
+            restoreInPlace(repository, backup, volume, "first");
+            assertThat(TestTree.describe(volume)).isEqualTo(saved);
+            assertThat(restoreInPlace(repository, backup, volume, "second").count(Outcome.UNCHANGED))
+                    .isEqualTo(6);
+        }
+        Path restored = restoreWithRestic().resolve("tree");
+        assertThat(describe(restored)).isEqualTo("40751 " + TestTree.TIME);
+        assertThat(describe(restored.resolve("d"))).isEqualTo("42750 " + TestTree.TIME);
+        assertThat(describe(restored.resolve("d/run"))).isEqualTo("104711 " + TestTree.TIME);
+        assertThat(describe(restored.resolve("d/fifo"))).isEqualTo("10620 " + TestTree.TIME);
+        assertThat(Files.readSymbolicLink(restored.resolve("d/link"))).hasToString("../elsewhere");
+        assertThat(Arrays.equals(
+                        Files.readAllBytes(restored.resolve("d/sparse")), TestFiles.get(volume, "d/sparse", CALL)))
+                .isTrue();
+        Restic restic = new Restic(directory.resolve("repository"), PercentNamedBackup.PASSWORD);
+        assertThat(restic.run("ls", "-l", "latest", "/tree/d/run")).containsPattern(" 7 +8 +100000 ");
+        if (Files.getFileStore(restored).supportsFileAttributeView("user")) {
+            assertThat((byte[]) Files.getAttribute(restored.resolve("d/run"), "user:by"))
+                    .asString(UTF_8)
+                    .isEqualTo("ada");
+        }
     }
 
     private static String describe(Path path) throws IOException {

@@ -4,6 +4,7 @@ import io.moorage.client.EntryReader;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.BeginRound;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
 import java.io.IOException;
@@ -47,6 +48,9 @@ public interface ReplicationTarget extends AutoCloseable {
     void put(ReplicationState session, EntryReader reader, SharedPrefix shared) throws IOException;
 
     void delete(ReplicationState session, String key) throws IOException;
+
+    /** Stores the fields of the root directory of a mountable volume. A bucket has no place for them. */
+    default void putRoot(ReplicationState session, PosixFields fields) throws IOException {}
 
     /** Records how far the round is. */
     void advance(ReplicationState session, ReplicationRound round) throws IOException;

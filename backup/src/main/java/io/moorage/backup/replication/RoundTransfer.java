@@ -8,6 +8,7 @@ import io.moorage.client.VolumeStore;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.SiteCheckpoint;
@@ -80,6 +81,10 @@ final class RoundTransfer {
         }
         for (String key : target.keysToRepeat()) {
             repeat(key);
+        }
+        Optional<PosixFields> root = store.mounts().root(ChangedKeys.READ.withAsOfVersion(version));
+        if (root.isPresent()) {
+            target.putRoot(session, root.get());
         }
         target.commit(session, round.build());
         return Optional.of(round.getCheckpoint());

@@ -5,9 +5,11 @@ import io.moorage.backup.replication.ReplicationTarget.SharedPrefix;
 import io.moorage.client.EntryReader;
 import io.moorage.client.RangeInputStream;
 import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.ExtentLists;
 import io.moorage.protocol.Pace;
 import io.moorage.protocol.v1.BeginRound;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.StandbyContent;
@@ -37,6 +39,8 @@ public final class StandbyTarget implements ReplicationTarget {
     /** From the greeting, with which each round begins. */
     private volatile boolean knowsKeyNames;
 
+    private volatile boolean knowsPosixFields;
+
     public StandbyTarget(Transport transport) {
         this(transport, Pace.UNLIMITED);
     }
@@ -50,6 +54,7 @@ public final class StandbyTarget implements ReplicationTarget {
     public ReplicationState greet(ReplicationState sender) throws IOException {
         StandbyResponse response = call(StandbyRequest.newBuilder().setGreet(sender));
         knowsKeyNames = response.getKnowsKeyNames();
+        knowsPosixFields = response.getKnowsPosixFields();
         return response.getState();
     }
 
@@ -72,6 +77,9 @@ public final class StandbyTarget implements ReplicationTarget {
             throw new IOException(
                     "it has SSE-S3 or SSE-KMS, and the standby would store it unencrypted; upgrade that site");
         }
+        if (entry.hasPosix()) {
+            checkKnowsPosixFields();
+        }
         if (size > 0 && shared.length() == size) {
             call(request(session).setPut(entry).setContent(fromBase(session, shared)));
         } else if (shared.length() < MIN_SHARED_BYTES && size <= ReplicationTarget.partBytes(size)) {
@@ -80,6 +88,7 @@ public final class StandbyTarget implements ReplicationTarget {
             String identity = session.getIncoming().getCheckpoint().getId() + "/" + entry.getKey();
             StandbyRequest upload = request(session)
                     .setKeyName(keyName)
+                    .setSparse(entry.hasPosix())
                     .setUpload(Hashing.sha256().hashUnencodedChars(identity).toString())
                     .build();
             long offset = call(upload.toBuilder().setMeasureUpload(true)).getUploadedBytes();
@@ -94,6 +103,19 @@ public final class StandbyTarget implements ReplicationTarget {
         }
     }
 
+    private void checkKnowsPosixFields() throws IOException {
+        if (!knowsPosixFields) {
+            throw new IOException(
+                    "the standby would lose its mode, owner and type, because it knows no mountable volumes; upgrade that site");
+        }
+    }
+
+    @Override
+    public void putRoot(ReplicationState session, PosixFields fields) throws IOException {
+        checkKnowsPosixFields();
+        call(request(session).setPutRoot(fields));
+    }
+
     private static StandbyContent.Builder fromBase(ReplicationState session, SharedPrefix shared) {
         return StandbyContent.newBuilder()
                 .setBaseKey(shared.baseKey())
@@ -103,6 +125,11 @@ public final class StandbyTarget implements ReplicationTarget {
 
     private void sendBytes(StandbyRequest.Builder request, EntryReader reader, long offset, long length)
             throws IOException {
+        if (reader.entry().hasPosix() && ExtentLists.isHole(reader.entry().getExtentsList(), offset, length)) {
+            call(request.setContent(
+                    StandbyContent.newBuilder().setLength(length).setHole(true)));
+            return;
+        }
         // Before the request, which the standby would end if it stalled.
         pace.take(length);
         CRC32C crc = new CRC32C();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.io.CountingInputStream;
+import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.backup.replication.BucketMirror;
 import io.moorage.backup.replication.ReplicationSender;
 import io.moorage.backup.replication.ReplicationSender.SendPolicy;
@@ -20,19 +21,23 @@ import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.objectstore.TargetLocation.Credential;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.GrantLease;
 import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.KvPut;
+import io.moorage.protocol.v1.PosixChange;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.StandbyRequest;
 import io.moorage.protocol.v1.StandbyResponse;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.UpdateVolume;
+import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
+import io.moorage.testkit.TestTree;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -125,6 +130,35 @@ class SecondSiteTest {
         assertThat(sender(a).backlog(a.replication().read())).isEqualTo(new ReplicationSender.Backlog(8, 600_010));
         assertThat(sync(a, b)).isLessThan(100);
         assertThat(sender(a).backlog(a.replication().read()).entries()).isZero();
+    }
+
+    @Test
+    void mountableVolumesKeepTypesFieldsAndHoles() throws Exception {
+        sync(a, b);
+        TestControlPlane.changeSettings(S3Fixture.client(), name(b), spec -> spec.setMountable(true));
+        TestTree tree = new TestTree(S3Fixture.client(), a).withSamples();
+        assertThat(sync(a, b)).as("bytes of parts that are not all hole").isLessThan(TestTree.SPARSE_BYTES * 3 / 4);
+        assertThat(TestTree.describe(b))
+                .usingRecursiveComparison()
+                .ignoringFields("kept")
+                .isEqualTo(TestTree.describe(a));
+        assertThat(TestTree.allocatedBytes(b, "d/sparse")).isLessThanOrEqualTo(1 << 20);
+
+        tree.change(tree.idOf("d/run"), PosixChange.newBuilder().setUid(0));
+        tree.change(tree.idOf("kept"), PosixChange.newBuilder().setPermissions(0400));
+        a.delete("d/link", ALWAYS, CALL);
+        tree.create(tree.create(tree.idOf("d/"), "link", FileModes.DIRECTORY, ""), "f", FileModes.REGULAR, "");
+        assertThat(sync(a, b)).isLessThan(100);
+        assertThat(TestTree.describe(b)).isEqualTo(TestTree.describe(a));
+
+        a.rename("d/", "e/", ALWAYS, ALWAYS, CALL);
+        put(a, "d", 1);
+        sync(a, b);
+        assertThat(TestTree.describe(b)).isEqualTo(TestTree.describe(a));
+        assertThat(VolumeCheck.run(S3Fixture.client(), b.volume(), false)
+                        .references()
+                        .getFaultsList())
+                .isEmpty();
     }
 
     @Test
