@@ -85,7 +85,8 @@ public final class PutCommand extends CliCommand {
 
     @Option(
             names = "--follow-links",
-            description = "store the files that symbolic links point to; otherwise links are left out")
+            description =
+                    "store the files that symbolic links point to; otherwise links are left out, unless the volume is mountable")
     private boolean followLinks;
 
     @Override

@@ -7,10 +7,12 @@ import io.moorage.cli.rest.ApiClient;
 import io.moorage.cli.rest.ApiRequest;
 import io.moorage.cli.rest.SinkSubscriber;
 import io.moorage.protocol.Hashes;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -57,6 +59,10 @@ public final class Download {
         try (LocalTree tree = new LocalTree(source, target, transfers, UnaryOperator.identity())) {
             remote.forEach(source.directory(), true, json -> {
                 RemoteFiles.Entry entry = RemoteFiles.Entry.of(json);
+                if (entry.isFifoOrSocket()) {
+                    transfers.addLeftOut(tree.show(entry.key()), "is neither a file, a directory nor a symbolic link");
+                    return;
+                }
                 tree.place(entry).ifPresent(file -> {
                     progress.expect(entry.size());
                     transfers.submit(
@@ -103,7 +109,7 @@ public final class Download {
     /** Fetches a file into a temporary one, which then replaces the target in a single step. */
     public void toFile(RemotePath source, RemoteFiles.Entry entry, Path target) throws IOException {
         Path absolute = target.toAbsolutePath();
-        if (Files.isDirectory(absolute)) {
+        if (entry.isLink() ? Files.isDirectory(absolute, LinkOption.NOFOLLOW_LINKS) : Files.isDirectory(absolute)) {
             throw new FileAlreadyExistsException(target.toString(), null, "there is a directory of this name");
         }
         if (!Files.isDirectory(absolute.getParent())) {
@@ -111,14 +117,21 @@ public final class Download {
         }
         Path part = TemporaryFiles.reserveIn(absolute.getParent());
         try {
-            try (FileChannel out = FileChannel.open(part, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-                copy(source, entry, bytes -> {
-                    while (bytes.hasRemaining()) {
-                        out.write(bytes);
-                    }
-                });
+            if (entry.isLink()) {
+                ByteArrayOutputStream text = new ByteArrayOutputStream();
+                toStream(source, entry, text);
+                LocalFile.createLink(part, text.toString(StandardCharsets.UTF_8), entry.metadata());
+            } else {
+                try (FileChannel out =
+                        FileChannel.open(part, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+                    copy(source, entry, bytes -> {
+                        while (bytes.hasRemaining()) {
+                            out.write(bytes);
+                        }
+                    });
+                }
+                LocalFile.restore(part, entry.metadata(), false);
             }
-            LocalFile.restore(part, entry.metadata(), false);
             Files.move(part, absolute, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
         } finally {
             TemporaryFiles.delete(part);

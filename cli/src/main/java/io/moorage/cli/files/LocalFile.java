@@ -6,7 +6,9 @@ import io.moorage.protocol.PosixMetadata;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.security.MessageDigest;
@@ -85,6 +87,13 @@ record LocalFile(long size, Instant mtime, int mode) {
             Files.setLastModifiedTime(path, FileTime.from(mtime.get()));
         }
         setMode(path, PosixMetadata.mode(metadata, isDirectory), 0);
+    }
+
+    /** Creates a symbolic link with the time in an entry's metadata. Never touches what it points to. */
+    static void createLink(Path link, String target, Map<String, String> metadata) throws IOException {
+        Files.createSymbolicLink(link, link.getFileSystem().getPath(target));
+        Files.getFileAttributeView(link, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+                .setTimes(PosixMetadata.mtime(metadata).map(FileTime::from).orElse(null), null, null);
     }
 
     /** Gives a directory the mode in an entry's metadata, but lets its owner write into it until {@link #restore}. */

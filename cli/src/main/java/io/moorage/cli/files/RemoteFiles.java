@@ -6,6 +6,7 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.rest.ApiClient;
 import io.moorage.protocol.PercentCoding;
+import io.moorage.protocol.PosixMetadata;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.Iterator;
@@ -19,7 +20,9 @@ public final class RemoteFiles {
      * An entry of a volume.
      *
      * @param etag "" for a directory that exists only because there is something in it
+     * @param metadata with the mode and time that mounts show, if the volume is mountable
      * @param sha256 digest of the content, if the server has it
+     * @param type in a mountable volume: file, directory, symlink, fifo or socket. Otherwise ""
      */
     public record Entry(
             String key,
@@ -27,7 +30,27 @@ public final class RemoteFiles {
             long size,
             String etag,
             Map<String, String> metadata,
-            Optional<byte[]> sha256) {
+            Optional<byte[]> sha256,
+            String type) {
+
+        /** Of a volume that is not mountable. */
+        public Entry(
+                String key,
+                boolean isDirectory,
+                long size,
+                String etag,
+                Map<String, String> metadata,
+                Optional<byte[]> sha256) {
+            this(key, isDirectory, size, etag, metadata, sha256, "");
+        }
+
+        boolean isLink() {
+            return type.equals("symlink");
+        }
+
+        boolean isFifoOrSocket() {
+            return type.equals("fifo") || type.equals("socket");
+        }
 
         public static Entry of(JsonNode json) {
             Map<String, String> metadata = new TreeMap<>();
@@ -35,6 +58,19 @@ public final class RemoteFiles {
                     .properties()
                     .forEach(field ->
                             metadata.put(field.getKey(), field.getValue().asText()));
+            JsonNode posix = json.path("posix");
+            if (posix.isObject()) {
+                metadata.put(PosixMetadata.MTIME, posix.path("mtime").asText());
+            }
+            if (!posix.path("modeInherited").asBoolean(true)) {
+                String mode = posix.path("mode").asText();
+                // Of a file only the last three digits: a fetched program must not run as the user who fetched it.
+                metadata.put(
+                        PosixMetadata.MODE,
+                        posix.path("type").asText().equals("directory")
+                                ? mode
+                                : mode.replaceFirst("^0[0-7]([0-7]{3})$", "0$1"));
+            }
             String digest = json.path("digests").path("sha-256").asText("");
             return new Entry(
                     json.path("key").asText(),
@@ -44,7 +80,8 @@ public final class RemoteFiles {
                     metadata,
                     digest.isEmpty()
                             ? Optional.empty()
-                            : Optional.of(Base64.getDecoder().decode(digest)));
+                            : Optional.of(Base64.getDecoder().decode(digest)),
+                    posix.path("type").asText());
         }
     }
 
@@ -80,6 +117,20 @@ public final class RemoteFiles {
             throw notFound(path);
         }
         return true;
+    }
+
+    /** Whether a volume is mountable. False also if the user may not see its settings. */
+    boolean isMountable(String volume) {
+        try {
+            return api.get("/storage/volumes/" + PercentCoding.encodePath(volume))
+                    .path("mountable")
+                    .asBoolean();
+        } catch (Failure e) {
+            if (e.exitCode() == ExitCode.UNAVAILABLE) {
+                throw e;
+            }
+            return false;
+        }
     }
 
     public static Failure notFound(RemotePath path) {

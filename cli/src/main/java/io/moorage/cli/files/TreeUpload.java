@@ -5,28 +5,40 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.rest.ApiClient;
 import io.moorage.cli.rest.ApiRequest;
+import io.moorage.cli.rest.RequestBody;
+import io.moorage.protocol.PosixMetadata;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Stores a directory tree. Each directory gets an entry with its mode and time, except the top of a volume, which has no key.
  */
 public final class TreeUpload {
+    /** Directories that wait for the transfers, at most. */
+    private static final int MAX_FINISHED = 1000;
+
     private final ApiClient api;
     private final FileUpload upload;
     private final Progress progress;
     private final Transfers transfers;
     private final boolean followLinks;
 
-    /** @param followLinks whether to store the targets of symbolic links; otherwise links are reported and left out */
+    /** @param followLinks whether to store the targets of symbolic links; otherwise only a mountable volume gets links */
     public TreeUpload(ApiClient api, FileUpload upload, Progress progress, Transfers transfers, boolean followLinks) {
         this.api = api;
         this.upload = upload;
@@ -42,7 +54,10 @@ public final class TreeUpload {
         Set<FileVisitOption> options =
                 followLinks ? EnumSet.of(FileVisitOption.FOLLOW_LINKS) : EnumSet.noneOf(FileVisitOption.class);
         Files.walkFileTree(root, options, Integer.MAX_VALUE, new SizeVisitor());
-        Files.walkFileTree(root, options, Integer.MAX_VALUE, new UploadVisitor(root, target.directory()));
+        UploadVisitor visitor =
+                new UploadVisitor(root, target.directory(), new RemoteFiles(api).isMountable(target.volume()));
+        Files.walkFileTree(root, options, Integer.MAX_VALUE, visitor);
+        visitor.storeFinished();
         transfers.awaitAll();
     }
 
@@ -69,7 +84,15 @@ public final class TreeUpload {
         private final Path root;
         private final RemotePath target;
 
-        UploadVisitor(Path root, RemotePath target) {
+        private final boolean isMountable;
+
+        /** Directories of a mountable volume that wait for their contents, the deepest first. */
+        private final Map<Integer, List<Path>> finished = new TreeMap<>(Comparator.reverseOrder());
+
+        private int finishedCount;
+
+        UploadVisitor(Path root, RemotePath target, boolean isMountable) {
+            this.isMountable = isMountable;
             this.root = root;
             this.target = target;
         }
@@ -78,6 +101,8 @@ public final class TreeUpload {
         public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
             if (attributes.isRegularFile()) {
                 transfers.submit(file.toString(), () -> store(file, remotePath(file)));
+            } else if (attributes.isSymbolicLink() && isMountable && !followLinks) {
+                transfers.submit(file.toString(), () -> storeLink(file));
             } else if (attributes.isSymbolicLink()) {
                 transfers.addLeftOut(
                         file.toString(),
@@ -113,6 +138,28 @@ public final class TreeUpload {
             if (e != null) {
                 visitFileFailed(directory, e);
             }
+            if (!isMountable) {
+                storeDirectory(directory);
+            } else {
+                finished.computeIfAbsent(directory.getNameCount(), depth -> new ArrayList<>())
+                        .add(directory);
+                if (++finishedCount % MAX_FINISHED == 0) {
+                    storeFinished();
+                }
+            }
+            return FileVisitResult.CONTINUE;
+        }
+
+        /** Each new name changes the time of its directory in a mountable volume, so a directory is stored after all that is in it. */
+        void storeFinished() {
+            for (List<Path> level : finished.values()) {
+                transfers.awaitAll();
+                level.forEach(this::storeDirectory);
+            }
+            finished.clear();
+        }
+
+        private void storeDirectory(Path directory) {
             boolean isRoot = directory.equals(root);
             if (!(isRoot && target.isVolume())) {
                 transfers.submit(directory.toString(), () -> {
@@ -120,7 +167,19 @@ public final class TreeUpload {
                     api.send(LocalFile.of(directory).describeIn(ApiRequest.of("PUT", path.url())));
                 });
             }
-            return FileVisitResult.CONTINUE;
+        }
+
+        private void storeLink(Path link) throws IOException {
+            byte[] text = Files.readSymbolicLink(link).toString().getBytes(StandardCharsets.UTF_8);
+            LocalFile described = new LocalFile(
+                    text.length,
+                    Files.getLastModifiedTime(link, LinkOption.NOFOLLOW_LINKS).toInstant(),
+                    -1);
+            api.send(described
+                    .describeIn(ApiRequest.of("PUT", remotePath(link).url()))
+                    .header("X-Moorage-Meta-" + PosixMetadata.SYMLINK, "true")
+                    .body(RequestBody.of(text)));
+            transfers.addDone(text.length);
         }
 
         private RemotePath remotePath(Path path) {

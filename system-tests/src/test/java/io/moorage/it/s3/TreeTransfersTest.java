@@ -2,6 +2,7 @@ package io.moorage.it.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import io.moorage.cli.Console;
 import io.moorage.cli.MoorageCommand;
@@ -11,7 +12,11 @@ import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
+import io.moorage.protocol.FileModes;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.testkit.TestFiles;
+import io.moorage.testkit.TestTree;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -56,6 +62,36 @@ class TreeTransfersTest {
             moorage(0, "get", "-r", "tree-modes:source", copy.toString());
             assertThat(describe(copy)).isEqualTo(describe(source));
         }
+    }
+
+    @Test
+    void mountableVolumesKeepLinksAndTheFieldsThatMountsSee() throws Exception {
+        VolumeStore volume = S3Fixture.volume("tree-fields");
+        moorage(0, "volume", "set", "tree-fields", "--mountable");
+        new TestTree(S3Fixture.client(), volume).withSamples();
+        Path copy = directory.resolve("copy");
+        assertThat(moorage(0, "get", "-r", "tree-fields:d", copy.toString())).contains("fifo", "left out");
+        assertThat(Files.readSymbolicLink(copy.resolve("link"))).hasToString("../elsewhere");
+        assertThat(Files.getAttribute(copy.resolve("sparse"), "unix:mode")).isEqualTo(FileModes.REGULAR | 0600);
+
+        moorage(0, "put", "-r", copy.toString(), "tree-fields:");
+        for (String name : List.of("", "empty/", "link", "sparse")) {
+            PosixFields fields = volume.stat("copy/" + name, CallOptions.DEFAULT)
+                    .orElseThrow()
+                    .getPosix();
+            assertThat(fields.getMode())
+                    .as(name)
+                    .isEqualTo(volume.stat("d/" + name, CallOptions.DEFAULT)
+                            .orElseThrow()
+                            .getPosix()
+                            .getMode());
+            assertThat(FileModes.instant(fields.getModified()))
+                    .as(name)
+                    .isCloseTo(TestTree.TIME, within(1, ChronoUnit.MICROS));
+        }
+        assertThat(TestFiles.get(volume, "copy/link", CallOptions.DEFAULT))
+                .asString(UTF_8)
+                .isEqualTo("../elsewhere");
     }
 
     @Test
