@@ -110,6 +110,16 @@ class VolumeReconcilerTest {
     }
 
     @Test
+    void makesAVolumeMountable() {
+        ready("v", spec -> {});
+        assertThat(nodes.named(group, "v").orElseThrow().getSpec().getMountable())
+                .isFalse();
+        edit("v", spec -> spec.mountable(true));
+        await().atMost(PATIENCE)
+                .until(() -> nodes.named(group, "v").orElseThrow().getSpec().getMountable());
+    }
+
+    @Test
     void reportsMissingReplicationFactorAndRecovers() {
         kubernetes.cluster("c", 3, group(group, 3));
         create("v", spec -> spec.replicas(5));
