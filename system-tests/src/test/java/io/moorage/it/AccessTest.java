@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import ch.qos.logback.core.read.ListAppender;
+import com.google.protobuf.ByteString;
 import io.moorage.api.rest.RestFrontEnd.Route;
 import io.moorage.api.security.RoutePermission;
 import io.moorage.api.users.Users.AccessGrant;
@@ -88,7 +89,7 @@ class AccessTest {
                         route.method().name(),
                         Set.of("GET", "HEAD").contains(route.method().name())
                                 ? HttpRequest.BodyPublishers.noBody()
-                                : HttpRequest.BodyPublishers.ofString(body(route)));
+                                : HttpRequest.BodyPublishers.ofString(body(route), StandardCharsets.ISO_8859_1));
         return send(authorization.isEmpty() ? request : request.header("Authorization", authorization));
     }
 
@@ -99,6 +100,10 @@ class AccessTest {
             case "POST /leases/{volume}" -> "{\"ttlMs\":5000}";
             case "POST /log/{volume}/commands" -> "{\"kind\":\"get\",\"key\":\"" + KEY + "\"}";
             case "POST /submit" -> "{\"kind\":\"get\",\"key\":\"" + KEY + "\"}";
+            case "POST /mounts/{volume}" -> {
+                ByteString call = MountCalls.describing("").build().toByteString();
+                yield (char) call.size() + call.toString(StandardCharsets.ISO_8859_1);
+            }
             default -> "{}";
         };
     }
