@@ -51,6 +51,7 @@ nav:
       - reference/rest.md
       - reference/s3.md
       - reference/kv.md
+      - reference/mountable-volumes.md
       - reference/jobs.md
       - reference/configuration.md
       - reference/input.md
