@@ -51,7 +51,15 @@ rules:
 - apiGroups:
   - moorage.io
   resources:
+  - backups
+  - scheduledbackups
+  verbs:
+  - list
+- apiGroups:
+  - moorage.io
+  resources:
   - volumes
+  - storageusers
   verbs:
   - create
   - patch

@@ -23,6 +23,7 @@ spec:
     whenDeleted: Delete
     whenScaled: Delete
   api:
+    manageUsers: true
     autoscaling: {minReplicas: 2, maxReplicas: 10, targetCpuPercent: 60}
     service:
       type: LoadBalancer

@@ -51,6 +51,13 @@ rules:
 - apiGroups:
   - moorage.io
   resources:
+  - backups
+  - scheduledbackups
+  verbs:
+  - list
+- apiGroups:
+  - moorage.io
+  resources:
   - volumes
   verbs:
   - create

@@ -28,6 +28,8 @@ spec:
     whenScaled: Delete
   api:
     replicas: 3
+    console: {enabled: false}
+    manageUsers: true
     cache: {memorySize: 128Mi, diskSize: 8Gi, ttl: 6h}
     autoscaling: {minReplicas: 2, maxReplicas: 10, targetCpuPercent: 60}
     service:

@@ -81,7 +81,14 @@ public record ApiSpec(
         @JsonPropertyDescription("Cache of each API server for data that is read repeatedly.")
         ApiCache cache,
 
-        @JsonPropertyDescription("What the S3 API accepts.") ApiS3 s3) {
+        @JsonPropertyDescription("What the S3 API accepts.") ApiS3 s3,
+
+        @JsonPropertyDescription("The web console at /console/.")
+        ApiConsole console,
+
+        @JsonPropertyDescription(
+                "If true, API servers may create, change and delete StorageUsers, for the console and the REST API. An attacker who controls one can then keep access.")
+        Boolean manageUsers) {
     private static final String IS_CACHE_SIZE =
             "isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('16Mi')) >= 0";
 
@@ -96,6 +103,18 @@ public record ApiSpec(
         placement = placement == null ? PlacementBuilder.builder().build() : placement;
         service = service == null ? ApiServiceBuilder.builder().build() : service;
     }
+
+    /** Whether API servers serve the console. */
+    public boolean hasConsole() {
+        return console == null || !Boolean.FALSE.equals(console.enabled());
+    }
+
+    /** The web console. */
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    public record ApiConsole(
+            @JsonPropertyDescription(
+                    "Whether API servers serve it. They apply a change without a restart. If omitted, true.")
+            Boolean enabled) {}
 
     /** Bounds of the API servers' HorizontalPodAutoscaler. */
     @RecordBuilder

@@ -211,9 +211,9 @@ public final class ApiServerResources {
 
     /**
      * What the API servers may do in Kubernetes, in their own namespace only: read StorageClusters, Volumes and
-     * StorageUsers, change Volumes and their own StorageCluster, and read the Secrets of the cluster's users and cold stores and the
-     * ConfigMaps that spec.api.oidc names. They cannot create StorageUsers: an attacker who controls an API server could
-     * otherwise keep access by a user of their own.
+     * StorageUsers, list backups, change Volumes and their own StorageCluster, and read the Secrets of the cluster's users and cold stores and
+     * the ConfigMaps that spec.api.oidc names. They can change StorageUsers only with spec.api.manageUsers, because an attacker who controls
+     * an API server can then keep access by a user of their own.
      *
      * <p>A Role cannot restrict which fields they change. The chart's admission policy does: only spec.nodes and
      * spec.maintenance of the StorageCluster.
@@ -224,7 +224,15 @@ public final class ApiServerResources {
         List<PolicyRule> rules = new ArrayList<>();
         rules.add(rule(Moorage.GROUP, List.of(CLUSTERS, "volumes", "storageusers"), "get", "list", "watch")
                 .build());
-        rules.add(rule(Moorage.GROUP, List.of("volumes"), "create", "patch", "delete")
+        rules.add(rule(Moorage.GROUP, List.of("backups", "scheduledbackups"), "list")
+                .build());
+        boolean managesUsers = Boolean.TRUE.equals(cluster.getSpec().api().manageUsers());
+        rules.add(rule(
+                        Moorage.GROUP,
+                        managesUsers ? List.of("volumes", "storageusers") : List.of("volumes"),
+                        "create",
+                        "patch",
+                        "delete")
                 .build());
         rules.add(rule(Moorage.GROUP, List.of(CLUSTERS), "patch")
                 .withResourceNames(cluster.getMetadata().getName())
