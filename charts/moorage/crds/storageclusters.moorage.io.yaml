@@ -120,6 +120,16 @@ spec:
                     - fieldPath: .diskSize
                       message: needs a memorySize above 0
                       rule: '!has(self.diskSize) || !has(self.memorySize) || string(self.memorySize) != ''0'''
+                  console:
+                    description: The web console at /console/.
+                    properties:
+                      enabled:
+                        description: "Whether API servers serve it. They apply a change without a restart. If omitted, true."
+                        type: boolean
+                    type: object
+                  manageUsers:
+                    description: "If true, API servers may create, change and delete StorageUsers, for the console and the REST API. An attacker who controls one can then keep access."
+                    type: boolean
                   oidc:
                     description: OpenID Connect issuers whose tokens are accepted. spec.subjects of a StorageUser lists the identities that sign in as that user. API servers apply a change without a restart. At most 16 items. Different issuers need different prefixes.
                     items:
@@ -6546,6 +6556,13 @@ spec:
                     - fieldPath: .diskSize
                       message: needs a memorySize above 0
                       rule: '!has(self.diskSize) || !has(self.memorySize) || string(self.memorySize) != ''0'''
+                  console:
+                    properties:
+                      enabled:
+                        type: boolean
+                    type: object
+                  manageUsers:
+                    type: boolean
                   oidc:
                     items:
                       properties:
