@@ -6,9 +6,9 @@ In Kubernetes, a subject can grant only the permissions that it holds.
 - apiGroups: [moorage.io]
   resources: [storageclusters, volumes, snapshots, backups, scheduledbackups, restores, storageusers]
   verbs: [get, list, watch, update, patch]
-# Snapshots and Backups by schedule. API servers create and delete Volumes.
+# Snapshots and Backups by schedule. API servers create and delete Volumes, and with spec.api.manageUsers StorageUsers.
 - apiGroups: [moorage.io]
-  resources: [volumes, snapshots, backups]
+  resources: [volumes, snapshots, backups, storageusers]
   verbs: [create, delete]
 - apiGroups: [moorage.io]
   resources: [storageclusters/status, volumes/status, snapshots/status, backups/status, scheduledbackups/status, restores/status, storageusers/status]

@@ -66,7 +66,38 @@ spec:
         || oldObject != null && oldObject.spec.?restoreFrom == object.spec.?restoreFrom
       message: API servers may not set spec.restoreFrom; use an account whose name does not end with -api
       reason: Forbidden
-{{- range list $name (printf "%s-volumes" $name) }}
+---
+# With spec.api.manageUsers, API servers create and edit StorageUsers. An attacker who controls one could otherwise reach the other
+# clusters of the namespace, and have the operator copy the access key of any Secret into one that API servers may read.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}-users
+  labels:
+    {{- include "moorage.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [moorage.io]
+        apiVersions: ["*"]
+        resources: [storageusers]
+        operations: [CREATE, UPDATE, DELETE]
+  matchConditions:
+    - name: by-api-server-of-this-namespace
+      expression: >-
+        request.userInfo.username.startsWith('system:serviceaccount:' + request.namespace + ':')
+        && request.userInfo.username.endsWith('-api')
+  validations:
+    - expression: >-
+        request.userInfo.username.endsWith(':' + (object == null ? oldObject : object).spec.clusterRef.name + '-api')
+      message: API servers may manage only the users of their own cluster; use an account whose name does not end with -api
+      reason: Forbidden
+    - expression: >-
+        object == null || oldObject != null || !has(object.spec.importKeyFrom) && !has(object.spec.secretName)
+      message: API servers may not set spec.importKeyFrom or spec.secretName; apply the StorageUser with kubectl
+      reason: Forbidden
+{{- range list $name (printf "%s-volumes" $name) (printf "%s-users" $name) }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -59,9 +59,9 @@ rules:
   - apiGroups: [moorage.io]
     resources: [storageclusters, volumes, snapshots, backups, scheduledbackups, restores, storageusers]
     verbs: [get, list, watch, update, patch]
-  # Snapshots and Backups by schedule. API servers create and delete Volumes.
+  # Snapshots and Backups by schedule. API servers create and delete Volumes, and with spec.api.manageUsers StorageUsers.
   - apiGroups: [moorage.io]
-    resources: [volumes, snapshots, backups]
+    resources: [volumes, snapshots, backups, storageusers]
     verbs: [create, delete]
   - apiGroups: [moorage.io]
     resources: [storageclusters/status, volumes/status, snapshots/status, backups/status, scheduledbackups/status, restores/status, storageusers/status]
@@ -413,6 +413,43 @@ spec:
       reason: Forbidden
 ---
 # Source: moorage/templates/admissionpolicy.yaml
+# With spec.api.manageUsers, API servers create and edit StorageUsers. An attacker who controls one could otherwise reach the other
+# clusters of the namespace, and have the operator copy the access key of any Secret into one that API servers may read.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: moorage-system-moorage-users
+  labels:
+    app.kubernetes.io/name: moorage
+    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moorage-0.1.0-SNAPSHOT
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [moorage.io]
+        apiVersions: ["*"]
+        resources: [storageusers]
+        operations: [CREATE, UPDATE, DELETE]
+  matchConditions:
+    - name: by-api-server-of-this-namespace
+      expression: >-
+        request.userInfo.username.startsWith('system:serviceaccount:' + request.namespace + ':')
+        && request.userInfo.username.endsWith('-api')
+  validations:
+    - expression: >-
+        request.userInfo.username.endsWith(':' + (object == null ? oldObject : object).spec.clusterRef.name + '-api')
+      message: API servers may manage only the users of their own cluster; use an account whose name does not end with -api
+      reason: Forbidden
+    - expression: >-
+        object == null || oldObject != null || !has(object.spec.importKeyFrom) && !has(object.spec.secretName)
+      message: API servers may not set spec.importKeyFrom or spec.secretName; apply the StorageUser with kubectl
+      reason: Forbidden
+---
+# Source: moorage/templates/admissionpolicy.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
@@ -442,4 +479,20 @@ metadata:
     helm.sh/chart: moorage-0.1.0-SNAPSHOT
 spec:
   policyName: moorage-system-moorage-volumes
+  validationActions: [Deny]
+---
+# Source: moorage/templates/admissionpolicy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: moorage-system-moorage-users
+  labels:
+    app.kubernetes.io/name: moorage
+    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moorage-0.1.0-SNAPSHOT
+spec:
+  policyName: moorage-system-moorage-users
   validationActions: [Deny]

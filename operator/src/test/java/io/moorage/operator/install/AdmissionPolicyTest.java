@@ -51,6 +51,7 @@ class AdmissionPolicyTest {
 
     private static ValidatingAdmissionPolicySpec policy;
     private static ValidatingAdmissionPolicySpec volumePolicy;
+    private static ValidatingAdmissionPolicySpec userPolicy;
 
     @BeforeAll
     static void readPolicies() throws Exception {
@@ -63,6 +64,7 @@ class AdmissionPolicyTest {
                 .toList();
         policy = policies.get(0);
         volumePolicy = policies.get(1);
+        userPolicy = policies.get(2);
     }
 
     static Stream<String> specFields() {
@@ -125,6 +127,36 @@ class AdmissionPolicyTest {
             assertThat(evaluate(rule, Map.of("oldObject", before, "object", redirected)))
                     .isEqualTo(false);
         }
+    }
+
+    @Test
+    void apiServersManageOnlyPlainUsersOfTheirCluster() throws Exception {
+        Map<String, Object> own = Map.of("clusterRef", Map.of("name", "main"));
+        Map<String, Object> foreign = Map.of("clusterRef", Map.of("name", "ain"));
+        assertThat(List.of(mayChangeUser(null, own), mayChangeUser(own, own), mayChangeUser(own, null)))
+                .containsOnly(true);
+        assertThat(List.of(mayChangeUser(null, foreign), mayChangeUser(foreign, foreign), mayChangeUser(foreign, null)))
+                .containsOnly(false);
+        // The schema forbids adding or changing these fields later.
+        for (String field : List.of("importKeyFrom", "secretName")) {
+            Map<String, Object> naming = Map.of("clusterRef", Map.of("name", "main"), field, "backups");
+            assertThat(mayChangeUser(null, naming)).isFalse();
+            assertThat(mayChangeUser(naming, naming)).isTrue();
+        }
+    }
+
+    /** A spec is null before a creation and after a deletion. */
+    private static boolean mayChangeUser(Map<String, Object> before, Map<String, Object> after) throws Exception {
+        Map<String, Object> values = Map.of(
+                "request", Map.of("userInfo", Map.of("username", "system:serviceaccount:storage:main-api")),
+                "oldObject", before == null ? NullValue.NULL_VALUE : Map.of("spec", before),
+                "object", after == null ? NullValue.NULL_VALUE : Map.of("spec", after));
+        for (Validation validation : userPolicy.getValidations()) {
+            if (!(boolean) evaluate(validation.getExpression(), values)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private static Map<String, Object> cluster(Map<String, Object> metadata, Map<String, Object> spec) {
