@@ -51,6 +51,17 @@ paths:
       summary: Delete a volume and its data at once; force is needed if it has entries
       parameters: [{name: force, in: query, schema: {type: boolean}}, {$ref: '#/components/parameters/wait'}]
       responses: {'204': {description: Deleted}, '202': {$ref: '#/components/responses/Accepted'}, default: {$ref: '#/components/responses/Problem'}}
+  /storage/volumes/{volume}/resource:
+    parameters: [{$ref: '#/components/parameters/volume'}]
+    get: {summary: Show the spec of the Volume resource, responses: {'200': {description: 'namespace, generation and spec'}, default: {$ref: '#/components/responses/Problem'}}}
+    put:
+      summary: Replace the spec, unless it has changed since this generation
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [generation, spec], additionalProperties: false, properties: {generation: {type: integer}, spec: {type: object}}}}}}
+      responses: {'200': {description: 'namespace, generation and spec'}, default: {$ref: '#/components/responses/Problem'}}
+    delete: {summary: Delete the Volume resource; its deletionPolicy decides about the data, responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
+  /storage/volumes/{volume}/protection:
+    parameters: [{$ref: '#/components/parameters/volume'}]
+    get: {summary: Show the backups and the second site of a volume, responses: {'200': {description: 'lastGoodBackup, backups, schedules, backupsProblem, secondSite and keptAfterDeletion'}, default: {$ref: '#/components/responses/Problem'}}}
   /storage/volumes/{volume}/unreadable:
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
@@ -207,6 +218,10 @@ paths:
         - {name: recursive, in: query, schema: {type: boolean}}
         - {name: ignoreMissing, in: query, schema: {type: boolean}}
       responses: {'204': {description: Deleted}, '200': {description: Number of deleted entries}, default: {$ref: '#/components/responses/Problem'}}
+  /storage/cluster:
+    get: {summary: Show the StorageCluster, responses: {'200': {description: 'name, namespace, conditions, capacityBytes, usedBytes, hasConsole and managesUsers'}, default: {$ref: '#/components/responses/Problem'}}}
+  /storage/traffic:
+    get: {summary: Show the traffic of all API servers in the last hour, responses: {'200': {description: 'minutes, the busiest volumes and users, the growth of the used space, and a problem if servers may be missing'}, default: {$ref: '#/components/responses/Problem'}}}
   /storage/users:
     get: {summary: 'List users, without their secrets', responses: {'200': {description: Users, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/User'}}}}}}}}}
     post:
@@ -216,10 +231,15 @@ paths:
   /storage/users/{user}:
     parameters: [{name: user, in: path, required: true, schema: {type: string}}]
     patch:
-      summary: Change the rate limits of a user
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, properties: {rateLimits: {$ref: '#/components/schemas/RateLimits'}}}}}}
+      summary: Change the fields of a user that the body has
+      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, properties: {clusterRole: {$ref: '#/components/schemas/ClusterRole'}, grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}, subjects: {type: array, items: {$ref: '#/components/schemas/Subject'}}, suspended: {type: boolean}, rateLimits: {$ref: '#/components/schemas/RateLimits'}}}}}}
       responses: {'200': {description: The user, content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}, default: {$ref: '#/components/responses/Problem'}}
     delete: {summary: Delete a user, responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
+  /storage/users/{user}/key:
+    parameters: [{name: user, in: path, required: true, schema: {type: string}}]
+    post:
+      summary: Give a user a new access key; the former one works for spec.rotationGrace
+      responses: {'200': {description: 'The user, with secretAccessKey', content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /storage/users/{user}/access:
     parameters: [{name: user, in: path, required: true, schema: {type: string}}]
     get:
@@ -595,6 +615,12 @@ components:
         volume: {type: string, description: 'Name of a volume, or * for all'}
         prefix: {type: string, description: 'Only this key and what is below it; with * at its end, all keys that start so'}
         access: {type: string, enum: [ReadOnly, ReadWrite, Admin, Owner]}
+    Subject:
+      type: object
+      required: [kind, name]
+      properties:
+        kind: {type: string, enum: [User, Group, ServiceAccount]}
+        name: {type: string, description: 'Of a ServiceAccount: NAMESPACE/NAME'}
     User:
       type: object
       properties:
@@ -602,6 +628,7 @@ components:
         accessKeyId: {type: string}
         secretAccessKey: {type: string}
         suspended: {type: boolean}
+        subjects: {type: array, items: {$ref: '#/components/schemas/Subject'}}
         clusterRole: {$ref: '#/components/schemas/ClusterRole'}
         grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}
         rateLimits: {$ref: '#/components/schemas/RateLimits'}

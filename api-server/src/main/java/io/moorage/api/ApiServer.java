@@ -11,7 +11,12 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.cluster.BusiestApi;
+import io.moorage.api.cluster.ResourceAccess;
+import io.moorage.api.cluster.ResourcesApi;
+import io.moorage.api.cluster.TrafficHistory;
 import io.moorage.api.config.ApiConfig;
+import io.moorage.api.console.ConsoleHost;
+import io.moorage.api.console.ConsoleMount;
 import io.moorage.api.feed.Notifications;
 import io.moorage.api.feed.WebhookDelivery;
 import io.moorage.api.http.AuditLog;
@@ -46,6 +51,7 @@ import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -59,7 +65,7 @@ import javax.net.ssl.SSLContext;
  *
  * <table>
  * <caption>All but the last demand credentials</caption>
- * <tr><td>{@code server.port}</td><td>files, keys and feeds; S3 below /s3; administration, unless it has a port</td></tr>
+ * <tr><td>{@code server.port}</td><td>files, keys and feeds; S3 below /s3; the console below /console; administration, unless it has a port</td></tr>
  * <tr><td>{@code administration.port}</td><td>the same, with administration</td></tr>
  * <tr><td>{@code s3.port}</td><td>S3</td></tr>
  * <tr><td>{@code metrics.port}</td><td>metrics, for clients with a certificate of the cluster</td></tr>
@@ -83,6 +89,8 @@ public final class ApiServer implements AutoCloseable {
     private final WebhookDelivery webhooks;
     private final BucketUpgrade bucketUpgrade;
     private final DayPublisher lifecycleDay;
+    private final TrafficHistory traffic;
+    private final ConsoleMount console;
 
     /**
      * @param settings of the volumes that {@code plane} manages
@@ -94,6 +102,7 @@ public final class ApiServer implements AutoCloseable {
             ApiConfig config,
             ControlPlane plane,
             VolumeSettings settings,
+            ResourceAccess resources,
             Function<VolumeRef, VolumeStore> stores,
             Function<VolumeRef, Kv> keys,
             Users users,
@@ -144,15 +153,27 @@ public final class ApiServer implements AutoCloseable {
                 accessLog,
                 audit,
                 limiter);
+        traffic = new TrafficHistory(
+                volumes,
+                limiter,
+                () -> resources
+                        .cluster()
+                        .map(ResourceAccess.ClusterState::usedBytes)
+                        .orElse(0L),
+                InstantSource.system());
         routes = RestRoutes.of(
                 new ServerApi(config, accessLog, this::scrape),
                 new BusiestApi(limiter.busiest()),
+                traffic,
+                new ResourcesApi(resources),
                 volumes,
                 users,
                 policies,
                 watchers,
                 config);
-        RestFrontEnd rest = new RestFrontEnd(new Authenticator(users, signatures, tokens, failures), policies);
+        Authenticator authenticator = new Authenticator(users, signatures, tokens, failures);
+        console = new ConsoleMount(new ConsoleHost(authenticator, sessions, tokens, policies, volumes), resources);
+        RestFrontEnd rest = new RestFrontEnd(authenticator, policies);
         RequestPipeline pipeline = new RequestPipeline(rest, config, registry, accessLog, audit, limiter);
         int administrationPort = config.administration().port();
         server = rest(
@@ -200,6 +221,7 @@ public final class ApiServer implements AutoCloseable {
         return Listener.create(config, config.server().host(), port, tls, javalin -> {
             rest.register(javalin, pipeline, routesWith(served));
             s3.mount(javalin);
+            console.register(javalin, pipeline, routesWith(served));
         });
     }
 
@@ -234,6 +256,7 @@ public final class ApiServer implements AutoCloseable {
         webhooks.start();
         bucketUpgrade.start();
         lifecycleDay.start();
+        traffic.start();
         others.forEach(Javalin::start);
     }
 
@@ -258,6 +281,7 @@ public final class ApiServer implements AutoCloseable {
         webhooks.close();
         bucketUpgrade.close();
         lifecycleDay.close();
+        traffic.close();
         watchers.stop();
         s3.close();
         Listener.stop(server);

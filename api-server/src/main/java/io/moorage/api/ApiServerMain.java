@@ -68,7 +68,14 @@ public final class ApiServerMain {
             KubernetesUsers users = new KubernetesUsers(kubernetes);
             users.start();
             ApiServer server = new ApiServer(
-                    config, plane, plane.settings(), client::store, client::kv, users, plane.tokenVerifier());
+                    config,
+                    plane,
+                    plane.settings(),
+                    plane.resources(config.kubernetes()),
+                    client::store,
+                    client::kv,
+                    users,
+                    plane.tokenVerifier());
             client.extentCache().ifPresent(server::export);
             server.start();
             CountDownLatch stopped = new CountDownLatch(1);

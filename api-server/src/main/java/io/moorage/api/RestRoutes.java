@@ -22,6 +22,8 @@ import io.moorage.api.cluster.GroupsApi;
 import io.moorage.api.cluster.HealthApi;
 import io.moorage.api.cluster.JobsApi;
 import io.moorage.api.cluster.NodesApi;
+import io.moorage.api.cluster.ResourcesApi;
+import io.moorage.api.cluster.TrafficHistory;
 import io.moorage.api.cluster.UsersApi;
 import io.moorage.api.cluster.VolumesApi;
 import io.moorage.api.config.ApiConfig;
@@ -54,6 +56,8 @@ final class RestRoutes {
     static List<Route> of(
             ServerApi server,
             BusiestApi busiest,
+            TrafficHistory traffic,
+            ResourcesApi resources,
             VolumeAccess access,
             Users users,
             Policies policies,
@@ -64,6 +68,8 @@ final class RestRoutes {
         routes.addAll(administration(
                 server, access.plane(), policies, new VolumesApi(volumes), new UsersApi(users, policies)));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
+        routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
+        routes.addAll(resources(resources));
         routes.addAll(files(volumes));
         routes.addAll(history(volumes));
         routes.addAll(keys(volumes, watchers));
@@ -114,8 +120,18 @@ final class RestRoutes {
                 post("/storage/users", ADMIN, users::create),
                 patch("/storage/users/{user}", ADMIN, users::update),
                 delete("/storage/users/{user}", ADMIN, users::delete),
+                post("/storage/users/{user}/key", ADMIN, users::rotateKey),
                 get("/storage/users/{user}/access", ADMIN, users::access),
                 get("/storage/whoami", SIGNED_IN, users::whoami));
+    }
+
+    private static List<Route> resources(ResourcesApi resources) {
+        return List.of(
+                get("/storage/cluster", VIEWER, resources::cluster),
+                get("/storage/volumes/{volume}/resource", ADMIN, resources::show),
+                put("/storage/volumes/{volume}/resource", ADMIN, resources::replace),
+                delete("/storage/volumes/{volume}/resource", MANAGES_VOLUMES, resources::delete),
+                get("/storage/volumes/{volume}/protection", MANAGES_VOLUMES, resources::protection));
     }
 
     private static List<Route> files(AuthorizedVolumes volumes) {

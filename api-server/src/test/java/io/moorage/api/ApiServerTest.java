@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.RateLimits;
+import io.moorage.api.cluster.ResourceAccess;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.security.token.TokenVerifier;
 import io.moorage.api.users.Users;
@@ -161,6 +162,7 @@ class ApiServerTest {
                 config,
                 plane,
                 settings,
+                fake(ResourceAccess.class, (proxy, method, arguments) -> Optional.empty()),
                 volume -> volume.name().equals(VolumeRef.SYSTEM) ? empty : stores.apply(volume),
                 keys,
                 users,

@@ -124,6 +124,7 @@ public class ApiServerFixture implements AutoCloseable {
                         null),
                 plane,
                 plane.settings(),
+                plane.resources(new ApiConfig.Kubernetes("local", NAMESPACE, null)),
                 client::store,
                 client::kv,
                 users,

@@ -6,6 +6,7 @@ import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.api.ApiServer;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.config.IpRange;
+import io.moorage.api.kubernetes.KubernetesControlPlane;
 import io.moorage.api.rest.RestFrontEnd;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
@@ -121,6 +122,7 @@ public final class S3Fixture implements BeforeAllCallback {
                             null),
                     cluster.plane,
                     cluster.plane.settings(),
+                    cluster.plane.resources(new ApiConfig.Kubernetes("local", "storage", null)),
                     cluster.client::store,
                     cluster.client::kv,
                     users,
@@ -147,7 +149,7 @@ public final class S3Fixture implements BeforeAllCallback {
     }
 
     /** Creates a file with one cluster key, for server-side encryption and sessions. */
-    private static String keys(Path directory) throws IOException {
+    static String keys(Path directory) throws IOException {
         Path file = directory.resolve("keys");
         Files.writeString(file, "first " + Base64.getEncoder().encodeToString(new byte[32]) + "\n");
         return file.toString();
@@ -226,6 +228,10 @@ public final class S3Fixture implements BeforeAllCallback {
 
     public static KubernetesClient kubernetes() {
         return running.cluster().admin;
+    }
+
+    static KubernetesControlPlane plane() {
+        return running.cluster().plane;
     }
 
     /** Returns the resource of the cluster. */

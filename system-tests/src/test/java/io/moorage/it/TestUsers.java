@@ -71,11 +71,16 @@ public final class TestUsers implements Users {
     }
 
     @Override
-    public User update(String name, RateLimits.Update limits) {
+    public AccessKey rotateKey(String name) {
+        throw new UnsupportedOperationException("the operator rotates keys");
+    }
+
+    @Override
+    public User update(String name, UserChange change) {
         User user = byName(name)
                 .orElseThrow(
                         () -> new MoorageException(ErrorCode.ERROR_CODE_NOT_FOUND, "there is no user '" + name + "'"));
-        return limit(keys.get(user.accessKeyId()), limits.applyTo(user.rateLimits()))
+        return keys.compute(user.accessKeyId(), (id, key) -> new AccessKey(id, key.secret(), change.applyTo(user)))
                 .user();
     }
 

@@ -1,5 +1,6 @@
 package io.moorage.testkit;
 
+import com.google.common.base.Splitter;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
@@ -7,10 +8,14 @@ import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
+import com.nimbusds.jose.util.JSONObjectUtils;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
+import io.moorage.protocol.Hashes;
+import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -20,12 +25,15 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Base64;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import org.conscrypt.Conscrypt;
 
 /** Signs tokens as an OpenID Connect provider or a Kubernetes cluster does, and publishes its keys. Thread-safe. */
@@ -33,6 +41,8 @@ public final class TestIssuer {
     public static final String DISCOVERY = "/.well-known/openid-configuration";
     public static final String KEYS = "/openid/v1/jwks";
 
+    private static final String AUTHORIZE = "/authorize";
+    private static final String TOKEN = "/token";
     private static final int KEY_BITS = 2048;
 
     private final String url;
@@ -71,7 +81,15 @@ public final class TestIssuer {
     public Map<String, String> documents() {
         return Map.of(
                 DISCOVERY,
-                "{\"issuer\":\"" + url + "\",\"jwks_uri\":\"" + url + KEYS + "\"}",
+                JSONObjectUtils.toJSONString(Map.of(
+                        "issuer",
+                        url,
+                        "jwks_uri",
+                        url + KEYS,
+                        "authorization_endpoint",
+                        url + AUTHORIZE,
+                        "token_endpoint",
+                        url + TOKEN)),
                 KEYS,
                 new JWKSet(key).toString());
     }
@@ -104,6 +122,7 @@ public final class TestIssuer {
         private final TlsIdentity identity;
         private final TestIssuer issuer;
         private final AtomicInteger requests = new AtomicInteger();
+        private final Map<String, Map<String, String>> authorizations = new ConcurrentHashMap<>();
         private final Map<String, String> redirects = new ConcurrentHashMap<>();
 
         /** @param directory for the certificate */
@@ -128,7 +147,49 @@ public final class TestIssuer {
                 }
                 exchange.close();
             });
+            server.createContext(AUTHORIZE, this::authorize);
+            server.createContext(TOKEN, this::redeem);
             server.start();
+        }
+
+        /** Signs in the user "ann" of the group "staff" without asking, by the code flow. */
+        private void authorize(HttpExchange exchange) throws IOException {
+            Map<String, String> request = parse(exchange.getRequestURI().getRawQuery());
+            String code = UUID.randomUUID().toString();
+            authorizations.put(code, request);
+            exchange.getResponseHeaders()
+                    .set("Location", request.get("redirect_uri") + "?code=" + code + "&state=" + request.get("state"));
+            exchange.sendResponseHeaders(302, -1);
+            exchange.close();
+        }
+
+        /** Gives an ID token for a code, once, and only for the verifier of its challenge (RFC 7636). */
+        private void redeem(HttpExchange exchange) throws IOException {
+            Map<String, String> form =
+                    parse(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+            Map<String, String> request = authorizations.remove(form.get("code"));
+            String challenge =
+                    Base64.getUrlEncoder().withoutPadding().encodeToString(Hashes.sha256(form.get("code_verifier")));
+            boolean isValid = request != null
+                    && request.get("code_challenge").equals(challenge)
+                    && request.get("redirect_uri").equals(form.get("redirect_uri"));
+            Map<String, String> answer = isValid
+                    ? Map.of(
+                            "id_token",
+                            issuer.token(
+                                    "ann",
+                                    request.get("client_id"),
+                                    Map.of("nonce", request.get("nonce"), "groups", List.of("staff"))))
+                    : Map.of("error", "invalid_grant");
+            byte[] body = JSONObjectUtils.toJSONString(answer).getBytes(StandardCharsets.UTF_8);
+            exchange.sendResponseHeaders(isValid ? 200 : 400, body.length);
+            exchange.getResponseBody().write(body);
+            exchange.close();
+        }
+
+        private static Map<String, String> parse(String form) {
+            return Splitter.on('&').withKeyValueSeparator('=').split(form).entrySet().stream()
+                    .collect(Collectors.toMap(Map.Entry::getKey, field -> PercentCoding.decodeQuery(field.getValue())));
         }
 
         public TestIssuer issuer() {

@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 
-/** Users, at /storage/users. The response to the creation is the only one that shows the secret. */
+/** Users, at /storage/users. Only the response that creates an access key shows its secret. */
 public final class UsersApi {
     /** Stands for requests without credentials, unless a user has this name. */
     private static final String ANONYMOUS = "anonymous";
@@ -47,7 +47,14 @@ public final class UsersApi {
             String accessKeyId,
             String secretAccessKey) {}
 
-    record UpdateBody(RateLimitsBody rateLimits) {}
+    record SubjectBody(String kind, String name) {}
+
+    record UpdateBody(
+            String clusterRole,
+            List<GrantBody> grants,
+            List<SubjectBody> subjects,
+            Boolean suspended,
+            RateLimitsBody rateLimits) {}
 
     public void list(HttpExchange exchange) throws IOException {
         exchange.json(
@@ -70,17 +77,46 @@ public final class UsersApi {
         AccessKey key = body.accessKeyId() == null
                 ? users.create(body.name(), role, grants, limits)
                 : users.createWithKey(body.name(), role, grants, limits, body.accessKeyId(), body.secretAccessKey());
+        answerWithSecret(exchange, 201, key);
+    }
+
+    /** Gives a user a new access key. */
+    public void rotateKey(HttpExchange exchange) throws IOException {
+        answerWithSecret(exchange, 200, users.rotateKey(exchange.pathParam("user")));
+    }
+
+    private static void answerWithSecret(HttpExchange exchange, int status, AccessKey key) throws IOException {
         Map<String, Object> json = json(key.user());
         json.put("secretAccessKey", key.secret());
         exchange.context().header("Cache-Control", "no-store");
-        exchange.json(201, json);
+        exchange.json(status, json);
     }
 
-    /** Changes the rate limits that the body has. */
+    /** Changes the fields that the body has. */
     public void update(HttpExchange exchange) throws IOException {
-        RateLimits.Update update =
-                RateLimitsBody.update(exchange.body(UpdateBody.class).rateLimits());
-        exchange.json(200, json(users.update(exchange.pathParam("user"), update)));
+        UpdateBody body = exchange.body(UpdateBody.class);
+        Users.UserChange change = new Users.UserChange(
+                Optional.ofNullable(body.clusterRole()).map(UsersApi::role),
+                Optional.ofNullable(body.grants())
+                        .map(grants -> grants.stream().map(UsersApi::grant).toList()),
+                Optional.ofNullable(body.subjects())
+                        .map(subjects ->
+                                subjects.stream().map(UsersApi::subject).toList()),
+                Optional.ofNullable(body.suspended()),
+                RateLimitsBody.update(body.rateLimits()));
+        exchange.json(200, json(users.update(exchange.pathParam("user"), change)));
+    }
+
+    private static Users.Subject subject(SubjectBody body) {
+        if (body == null || body.name() == null || body.name().isEmpty()) {
+            throw Problem.invalid("a subject needs the fields 'kind' and 'name'");
+        }
+        return Arrays.stream(Users.Subject.Kind.values())
+                .filter(kind -> kind.title().equalsIgnoreCase(body.kind()))
+                .findFirst()
+                .map(kind -> new Users.Subject(kind, body.name()))
+                .orElseThrow(() -> Problem.invalid(
+                        "kind '" + body.kind() + "' of a subject must be User, Group or ServiceAccount"));
     }
 
     public void delete(HttpExchange exchange) {
@@ -165,7 +201,7 @@ public final class UsersApi {
     }
 
     private static AccessGrant grant(GrantBody body) {
-        if (body.volume() == null || body.access() == null) {
+        if (body == null || body.volume() == null || body.access() == null) {
             throw Problem.invalid("a grant needs the fields 'volume' and 'access'");
         }
         AccessGrant.Access access = switch (body.access().toLowerCase(Locale.ROOT)) {
@@ -192,6 +228,11 @@ public final class UsersApi {
         json.put("suspended", user.suspended());
         json.put("clusterRole", user.clusterRole().title());
         json.put("grants", user.grants().stream().map(UsersApi::json).toList());
+        json.put(
+                "subjects",
+                user.subjects().stream()
+                        .map(subject -> new SubjectBody(subject.kind().title(), subject.name()))
+                        .toList());
         json.put("rateLimits", user.rateLimits());
         json.put("createdAt", user.created().toString());
         return json;

@@ -98,15 +98,28 @@ public final class HttpExchange {
      * @throws LimitExceededException if the sender is above a rate limit
      */
     public void setAuthorizer(Authorizer authenticated) {
-        authorizer = authenticated;
-        String client = authenticated.principal().name();
-        if (!client.equals(slotOwner)) {
-            slotOwner().ifPresent(pipeline::releaseSlot);
-            slotOwner = null;
-            pipeline.claimSlot(client);
-            slotOwner = client;
+        if (claimSlot(authenticated)) {
             allowance.chargeSender(authenticated.principal());
         }
+    }
+
+    /** Like {@link #setAuthorizer}, for a request whose {@link InternalRequest}s pay the rate limits. */
+    public void setAuthorizerOfPage(Authorizer authenticated) {
+        claimSlot(authenticated);
+    }
+
+    /** Returns whether the sender is another one than before. */
+    private boolean claimSlot(Authorizer authenticated) {
+        authorizer = authenticated;
+        String client = authenticated.principal().name();
+        if (client.equals(slotOwner)) {
+            return false;
+        }
+        slotOwner().ifPresent(pipeline::releaseSlot);
+        slotOwner = null;
+        pipeline.claimSlot(client);
+        slotOwner = client;
+        return true;
     }
 
     Optional<String> slotOwner() {

@@ -194,7 +194,15 @@ public final class RequestPipeline {
             }
             allowance.finish(
                     isLimited ? Outcome.LIMITED : context.statusCode() == 403 ? Outcome.FORBIDDEN : Outcome.ANSWERED);
-            record(exchange, System.nanoTime() - start);
+            long nanos = System.nanoTime() - start;
+            boolean isOfConsole = operation.startsWith("/console") || context.res() instanceof CapturedResponse;
+            if (!probe && !isOfConsole) {
+                // Of the JSON APIs, only files and keys never wait for events. The operations of S3 have no slash.
+                boolean mayWait =
+                        operation.startsWith("/") && !operation.contains("/files") && !operation.startsWith("/kv/");
+                allowance.measure(context.statusCode() >= 500, mayWait, nanos);
+            }
+            record(exchange, nanos);
             MDC.remove("request");
         }
     }

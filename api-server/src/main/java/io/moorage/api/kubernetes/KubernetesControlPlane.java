@@ -10,6 +10,8 @@ import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.admin.control.ControlPlane.VolumeUpdate;
 import io.moorage.admin.control.GroupControl;
 import io.moorage.admin.control.ManagedVolume;
+import io.moorage.api.cluster.ResourceAccess;
+import io.moorage.api.config.ApiConfig;
 import io.moorage.api.security.token.TokenVerifier;
 import io.moorage.api.volumes.VolumeSettings;
 import io.moorage.client.MoorageClient;
@@ -191,6 +193,12 @@ public final class KubernetesControlPlane implements ControlPlane {
     @Override
     public Optional<ManagedVolume> deleteVolume(String name, boolean force, Duration wait) {
         return volumes.delete(name, force, wait);
+    }
+
+    /** Gives access to the resources. With a kubeconfig file or a URL, this server does not depend on the Role that the operator creates. */
+    public ResourceAccess resources(ApiConfig.Kubernetes config) {
+        return new KubernetesResources(
+                kubernetes, watch, new KubernetesErrors(), config.kubeconfig() == null && config.server() == null);
     }
 
     /** Reads and writes the specs of Volume resources. */

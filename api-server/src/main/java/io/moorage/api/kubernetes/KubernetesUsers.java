@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -212,15 +213,6 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         };
     }
 
-    private static Access access(AccessGrant.Access access) {
-        return switch (access) {
-            case READ_ONLY -> Access.READ_ONLY;
-            case READ_WRITE -> Access.READ_WRITE;
-            case ADMIN -> Access.ADMIN;
-            case OWNER -> Access.OWNER;
-        };
-    }
-
     @Override
     public List<User> all() {
         return storageUsers().stream()
@@ -312,13 +304,8 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         user.setSpec(new StorageUserSpec(
                 new Reference(kubernetes.cluster()),
                 null,
-                grants.stream()
-                        .map(grant -> new io.moorage.crds.StorageUser.Grant(
-                                grant.volume(),
-                                grant.prefix().isEmpty() ? null : grant.prefix(),
-                                access(grant.access())))
-                        .toList(),
-                role == ClusterRole.NONE ? null : StorageUser.ClusterRole.valueOf(role.name()),
+                UserSpecs.grants(grants),
+                UserSpecs.role(role),
                 null,
                 RateLimitSpecs.spec(limits),
                 false,
@@ -326,7 +313,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                 importKeyFrom));
         try {
             kubernetes.client().resource(user).create();
-            return awaitKeys(name);
+            return awaitKeys(name, "created", "");
         } catch (KubernetesClientException e) {
             if (e.getCode() == 409) {
                 throw new MoorageException(ErrorCode.ERROR_CODE_ALREADY_EXISTS, "user '" + name + "' exists already");
@@ -335,16 +322,18 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         }
     }
 
-    private AccessKey awaitKeys(String name) {
+    /** Waits until this server has seen the user with an access key other than the former one, and can read its secret. */
+    private AccessKey awaitKeys(String name, String done, String formerId) {
         long end = System.nanoTime() + SECRET_WAIT.toNanos();
         while (System.nanoTime() < end) {
-            StorageUser user = resource(name).get();
-            if (user != null && user.getStatus() != null && user.getStatus().accessKeyId() != null) {
-                Optional<AccessKey> key = secret(user)
-                        .flatMap(secret -> key(user, secret, user.getStatus().accessKeyId()));
-                if (key.isPresent()) {
-                    return key.get();
-                }
+            Optional<AccessKey> key = storageUsers().stream()
+                    .filter(user -> user.getMetadata().getName().equals(name) && user.getStatus() != null)
+                    .filter(user -> user.getStatus().accessKeyId() != null
+                            && !user.getStatus().accessKeyId().equals(formerId))
+                    .findFirst()
+                    .flatMap(this::newKey);
+            if (key.isPresent()) {
+                return key.get();
             }
             try {
                 TimeUnit.MILLISECONDS.sleep(POLL_MS);
@@ -355,7 +344,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         }
         throw new MoorageException(
                 ErrorCode.ERROR_CODE_UNAVAILABLE,
-                "StorageUser '" + name + "' was created, but the operator has not created its access key within "
+                "StorageUser '" + name + "' was " + done + ", but the operator has not created its access key within "
                         + SECRET_WAIT.toSeconds() + " s; it will be in the Secret that the status names",
                 0,
                 true,
@@ -363,32 +352,53 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                 null);
     }
 
-    @Override
-    public User update(String name, RateLimits.Update limits) {
-        Supplier<MoorageException> notFound =
-                () -> new MoorageException(ErrorCode.ERROR_CODE_NOT_FOUND, "there is no user '" + name + "'");
-        if (byName(name).isEmpty()) {
-            throw notFound.get();
+    private Optional<AccessKey> newKey(StorageUser user) {
+        try {
+            return secret(user)
+                    .flatMap(secret -> key(user, secret, user.getStatus().accessKeyId()));
+        } catch (KubernetesClientException e) {
+            if (e.getCode() == 403) {
+                // The operator adds a new Secret to this server's Role a moment after it has reported the key.
+                return Optional.empty();
+            }
+            throw e;
         }
-        User changed = user(new ResourcePatcher(errors)
-                .patch(
-                        resource(name),
-                        "patch user '" + name + "'",
-                        user -> RateLimitSpecs.patch(
-                                new ResourcePatcher.JsonPatch(user),
-                                user.getSpec().rateLimits(),
-                                limits),
-                        notFound));
+    }
+
+    @Override
+    public User update(String name, UserChange change) {
+        User changed = patch(name, user -> UserSpecs.patch(user, change));
         // Lets the next request to this server see the change. Other servers follow within MAX_AGE.
         long end = System.nanoTime() + MAX_AGE.toNanos();
         while (byName(name)
-                        .filter(seen -> !seen.rateLimits().equals(changed.rateLimits()))
+                        .filter(seen -> !change.applyTo(seen).equals(seen) && !seen.equals(changed))
                         .isPresent()
                 && System.nanoTime() - end < 0) {
             Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(20));
         }
         fresh.invalidateAll();
         return changed;
+    }
+
+    @Override
+    public AccessKey rotateKey(String name) {
+        String formerId = patch(name, UserSpecs::rotation).accessKeyId();
+        try {
+            return awaitKeys(name, "changed", formerId);
+        } catch (KubernetesClientException e) {
+            throw errors.of(e, "user '" + name + "'");
+        } finally {
+            fresh.invalidateAll();
+        }
+    }
+
+    private User patch(String name, Function<StorageUser, ResourcePatcher.JsonPatch> change) {
+        Supplier<MoorageException> notFound =
+                () -> new MoorageException(ErrorCode.ERROR_CODE_NOT_FOUND, "there is no user '" + name + "'");
+        if (byName(name).isEmpty()) {
+            throw notFound.get();
+        }
+        return user(new ResourcePatcher(errors).patch(resource(name), "patch user '" + name + "'", change, notFound));
     }
 
     @Override

@@ -122,6 +122,16 @@ final class ResourcePatcher {
         return resource.patch(PatchContext.of(PatchType.JSON), patch.text());
     }
 
+    /** Like {@link #patchOnce}, for values of users: Kubernetes refuses unknown fields instead of dropping them. */
+    <T extends HasMetadata> T patchStrictly(Resource<T> resource, JsonPatch patch) {
+        return resource.patch(
+                new PatchContext.Builder()
+                        .withPatchType(PatchType.JSON)
+                        .withFieldValidation("Strict")
+                        .build(),
+                patch.text());
+    }
+
     /** Like {@link #patch}, for any attempt that Kubernetes rejects with 409 if the resource has changed since it was read. */
     <T extends HasMetadata, R> R retry(
             Resource<T> resource, String action, Supplier<MoorageException> notFound, Function<T, R> attempt) {

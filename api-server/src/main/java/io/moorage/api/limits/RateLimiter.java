@@ -31,6 +31,7 @@ public final class RateLimiter {
     private final TimeMeter clock;
     private final BlockingStrategy sleeper;
     private final Busiest busiest;
+    private final TrafficMeter traffic = new TrafficMeter();
     /** A bucket that was unused for minutes is full, like a new one. */
     private final Cache<Limit, RateBucket> buckets = Caffeine.newBuilder()
             .expireAfterAccess(Duration.ofMinutes(5))
@@ -73,6 +74,10 @@ public final class RateLimiter {
 
     public Busiest busiest() {
         return busiest;
+    }
+
+    public TrafficMeter traffic() {
+        return traffic;
     }
 
     RateLimits limits(Owner owner, String name) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Charges one request to those who pay for it, and reports it to {@link Busiest}:
+ * Charges one request to those who pay for it, and reports it to {@link Busiest} and the {@link TrafficMeter}:
  *
  * <ol>
  *   <li>{@link #chargeSender}, after authentication. Wrong credentials therefore cost a user nothing.
@@ -49,6 +49,8 @@ public final class RequestAllowance {
     private List<RateBucket> byteBuckets = List.of();
     private long refreshedNanos;
     private long unreportedBytes;
+    private long totalBytes;
+    private boolean hasBody;
 
     public RequestAllowance(RateLimiter limiter) {
         this.limiter = limiter;
@@ -82,6 +84,7 @@ public final class RequestAllowance {
         volumes.add(volume);
         chargeRequest(Owner.VOLUME, volume, limits);
         if (isFirst) {
+            hasBody = bodyLength != 0;
             findByteBuckets(User::rateLimits, limits);
             pacer.begin(bodyLength, true);
             // Some handlers must read the body to know which rights it needs.
@@ -193,6 +196,7 @@ public final class RequestAllowance {
     /** Counts bytes of a body. */
     public void moved(int bytes) {
         unreportedBytes += bytes;
+        totalBytes += bytes;
         if (!volumes.isEmpty()) {
             pacer.moved(bytes);
             if (unreportedBytes >= REPORT_BYTES) {
@@ -227,7 +231,24 @@ public final class RequestAllowance {
         report(1, outcome != Outcome.FORBIDDEN);
     }
 
+    /**
+     * Counts the request if it was about entries, or has failed. Its time counts unless it was a transfer of more than 1 MiB.
+     *
+     * @param mayWait whether the client has asked to wait for an event, so that the time says nothing about the server
+     */
+    public void measure(boolean hasFailed, boolean mayWait, long nanos) {
+        if (hasFailed || !volumes.isEmpty()) {
+            limiter.traffic().countRequest(hasFailed);
+            if (!mayWait && totalBytes <= REPORT_BYTES) {
+                limiter.traffic().countLatency(nanos);
+            }
+        }
+    }
+
     private void report(int requests, boolean isAllowed) {
+        if (!volumes.isEmpty()) {
+            limiter.traffic().countBytes(hasBody, unreportedBytes);
+        }
         Busiest busiest = limiter.busiest();
         if (sender != null) {
             busiest.countUser(sender, requests, unreportedBytes);

@@ -58,7 +58,8 @@ public final class Authenticator {
                     + " or a bearer token");
         }
         if (authorization.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
-            return byKey(exchange, authorization.substring(BASIC.length()).trim());
+            AccessKey key = verifyBasic(exchange);
+            return Principal.ofKey(key.user(), key.id());
         }
         if (authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
             return byToken(authorization.substring(BEARER.length()).trim());
@@ -66,7 +67,17 @@ public final class Authenticator {
         return bySignature(exchange);
     }
 
-    private Principal byKey(HttpExchange exchange, String credentials) {
+    /**
+     * Verifies the access key in the header Authorization.
+     *
+     * @throws Problem 401 if the header has none or a wrong one, 429 after many wrong ones
+     */
+    public AccessKey verifyBasic(HttpExchange exchange) {
+        String authorization = exchange.header("Authorization");
+        if (!authorization.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
+            throw unauthenticated("this request needs an access key and its secret (curl -u KEY:SECRET)");
+        }
+        String credentials = authorization.substring(BASIC.length()).trim();
         String text;
         try {
             text = new String(Base64.getDecoder().decode(credentials), StandardCharsets.UTF_8);
@@ -74,29 +85,48 @@ public final class Authenticator {
             throw unauthenticated("the header Authorization is not valid: its Basic credentials are not base64");
         }
         int colon = text.indexOf(':');
-        String id = colon < 0 ? text : text.substring(0, colon);
+        return verifyKey(exchange, colon < 0 ? text : text.substring(0, colon), text.substring(colon + 1));
+    }
+
+    /**
+     * Verifies an access key and its secret.
+     *
+     * @throws Problem 401 if one is wrong, 429 after many wrong ones
+     */
+    public AccessKey verifyKey(HttpExchange exchange, String id, String sentSecret) {
         String address = exchange.client().address();
         if (failures.isBlocked(address, id)) {
             throw tooManyFailures();
         }
-        byte[] secret = text.substring(colon + 1).getBytes(StandardCharsets.UTF_8);
-        Optional<AccessKey> key = users.find(id)
-                .filter(found -> !found.user().suspended())
+        byte[] secret = sentSecret.getBytes(StandardCharsets.UTF_8);
+        Optional<AccessKey> key = findActive(id)
                 .filter(found -> MessageDigest.isEqual(found.secret().getBytes(StandardCharsets.UTF_8), secret));
         if (key.isEmpty()) {
             failures.add(address, id);
             throw unauthenticated("the access key or its secret is wrong, or the user is suspended");
         }
-        return Principal.ofKey(key.get().user(), id);
+        return key.get();
+    }
+
+    /** Finds an access key, unless its user is suspended. */
+    public Optional<AccessKey> findActive(String id) {
+        return users.find(id).filter(found -> !found.user().suspended());
     }
 
     private Principal byToken(String token) {
-        Identity identity;
         try {
-            identity = tokens.verify(token);
+            return principalOf(tokens.verify(token));
         } catch (InvalidTokenException e) {
             throw unauthenticated(e.getMessage());
         }
+    }
+
+    /**
+     * Returns the users that the owner of a verified token signs in as.
+     *
+     * @throws Problem 401 if there are none
+     */
+    public Principal principalOf(Identity identity) {
         List<User> signedIn = users.of(identity.subjects());
         if (signedIn.isEmpty()) {
             throw unauthenticated("the token is valid, but no StorageUser lists '" + identity.name()

@@ -8,6 +8,7 @@ import io.moorage.api.errors.HttpError;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.BrowserGuard;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.http.InternalRequest;
 import io.moorage.api.http.RequestPipeline;
 import io.moorage.api.s3.auth.PolicyRequest;
 import io.moorage.api.security.Authorizer;
@@ -92,7 +93,7 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
                     "forbidden",
                     "a web page of another origin may not change anything here; use a client instead");
         }
-        Principal principal = authenticator.authenticate(exchange);
+        Principal principal = InternalRequest.senderOf(exchange).orElseGet(() -> authenticator.authenticate(exchange));
         exchange.setAuthorizer(
                 new Authorizer(principal, () -> PolicyRequest.conditions(exchange, principal), policies));
         route.permission().check(exchange.authorizer());

@@ -10,6 +10,7 @@ import io.moorage.api.config.ApiConfig;
 import io.moorage.api.errors.HttpError;
 import io.moorage.api.http.AuditLog;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.http.InternalRequest;
 import io.moorage.api.http.RequestPipeline;
 import io.moorage.api.limits.RateLimiter;
 import io.moorage.api.s3.S3Routes.Route;
@@ -147,9 +148,10 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
         RequestHead options = S3Options.of(head);
         Route route = routes.resolve(options, target);
         http.setOperation(route.operation());
-        Authentication authentication = route.isSigned()
+        Optional<Principal> ofConsole = InternalRequest.senderOf(http);
+        Authentication authentication = route.isSigned() && ofConsole.isEmpty()
                 ? signatures.verify(head, S3Target.bucketInHost(head.host(), domains), http.client())
-                : new Authentication(Principal.ANONYMOUS, Payload.UNSIGNED);
+                : new Authentication(ofConsole.orElse(Principal.ANONYMOUS), Payload.UNSIGNED);
         S3Exchange exchange = new S3Exchange(http, options, target, authentication, policies);
         exchange.refuseKeysInClear();
         routes.dispatch(route, exchange);

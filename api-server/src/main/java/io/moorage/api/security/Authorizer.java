@@ -344,6 +344,12 @@ public final class Authorizer {
         }
     }
 
+    /** Like {@link #checkManages}, for choosing what a response shows. */
+    public boolean manages(String volume) {
+        return principal.clusterRole().includes(ClusterRole.OPERATOR)
+                || allows(Permission.MANAGE, Scope.below(volume, ""));
+    }
+
     /**
      * Checks that the principal may create a volume.
      *

@@ -32,6 +32,11 @@ public enum RoutePermission {
         return isAdministration;
     }
 
+    /** Whether a principal has the cluster role that the route demands. */
+    public boolean admits(Principal principal) {
+        return principal.clusterRole().includes(role);
+    }
+
     /** @throws io.moorage.api.errors.Problem 403 if the caller, who has credentials, lacks the cluster role */
     public void check(Authorizer authorizer) {
         if (role != ClusterRole.NONE) {

@@ -1,5 +1,6 @@
 package io.moorage.api.users;
 
+import com.google.common.base.CaseFormat;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.client.MoorageException;
 import java.time.Instant;
@@ -72,7 +73,12 @@ public interface Users {
             /** The user of an OpenID Connect issuer. */
             USER,
             /** A group of an OpenID Connect issuer. */
-            GROUP
+            GROUP;
+
+            /** The name in resources and in the REST API: ServiceAccount, User or Group. */
+            public String title() {
+                return CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, name());
+            }
         }
     }
 
@@ -203,7 +209,44 @@ public interface Users {
      *
      * @throws MoorageException NOT_FOUND
      */
-    User update(String name, RateLimits.Update limits);
+    default User update(String name, RateLimits.Update limits) {
+        return update(
+                name, new UserChange(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), limits));
+    }
+
+    /** A change of a user; empty fields stay as they are. */
+    record UserChange(
+            Optional<ClusterRole> clusterRole,
+            Optional<List<AccessGrant>> grants,
+            Optional<List<Subject>> subjects,
+            Optional<Boolean> suspended,
+            RateLimits.Update rateLimits) {
+        public User applyTo(User user) {
+            return new User(
+                    user.name(),
+                    user.accessKeyId(),
+                    suspended.orElse(user.suspended()),
+                    clusterRole.orElse(user.clusterRole()),
+                    grants.orElse(user.grants()),
+                    subjects.orElse(user.subjects()),
+                    user.created(),
+                    rateLimits.applyTo(user.rateLimits()));
+        }
+    }
+
+    /**
+     * Changes a user.
+     *
+     * @throws MoorageException NOT_FOUND
+     */
+    User update(String name, UserChange change);
+
+    /**
+     * Gives a user a new access key. The former one works for the user's grace period.
+     *
+     * @throws MoorageException NOT_FOUND
+     */
+    AccessKey rotateKey(String name);
 
     /** Deletes a user and its access keys. @return whether there was such a user */
     boolean delete(String name);

@@ -1,6 +1,7 @@
 package io.moorage.api.s3.http;
 
 import io.javalin.http.Context;
+import io.moorage.api.http.CapturedResponse;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.s3.auth.PolicyRequest;
@@ -243,6 +244,10 @@ public final class S3Exchange {
      */
     public void setHeaderVerbatim(String name, String value, Charset charset) {
         String bytes = new String(value.getBytes(charset), StandardCharsets.ISO_8859_1);
+        if (context.res() instanceof CapturedResponse captured) {
+            captured.setHeader(name, value);
+            return;
+        }
         ServletContextResponse.getServletContextResponse(context.res())
                 .getWrapped()
                 .getHeaders()

@@ -13,6 +13,7 @@ import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.Subject;
 import io.moorage.api.users.Users.User;
 import io.moorage.client.form.ClusterKeys;
+import io.moorage.protocol.Hashes;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -25,6 +26,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -131,8 +133,6 @@ public final class SessionTokens {
      * @throws IllegalStateException if there is no key
      */
     public IssuedSession issue(User user, String name, Origin origin, Duration duration, String policy) {
-        ClusterKeys current = keys();
-        String keyId = current.current().orElseThrow(() -> new IllegalStateException("no key in " + SETTING));
         byte[] secretBytes = new byte[SECRET_BYTES];
         random.nextBytes(secretBytes);
         AccessKey key = new AccessKey(newAccessKeyId(), Base64.getEncoder().encodeToString(secretBytes), user);
@@ -149,17 +149,51 @@ public final class SessionTokens {
                 .ifPresent(subject ->
                         claims.claim(SUBJECT_KIND, subject.kind().name()).claim(SUBJECT_NAME, subject.name()));
         origin.accessKeyId().ifPresent(id -> claims.claim(ACCESS_KEY, id));
+        return new IssuedSession(
+                new Session(key, name, origin, expires, policy), encrypt(claims.build(), UnaryOperator.identity()));
+    }
+
+    /** @param derive turns a key of the file into the one that encrypts */
+    private String encrypt(JWTClaimsSet claims, UnaryOperator<byte[]> derive) {
+        ClusterKeys current = keys();
+        String keyId = current.current().orElseThrow(() -> new IllegalStateException("no key in " + SETTING));
         EncryptedJWT token = new EncryptedJWT(
                 new JWEHeader.Builder(JWEAlgorithm.DIR, EncryptionMethod.A256GCM)
                         .keyID(keyId)
                         .build(),
-                claims.build());
+                claims);
         try {
-            token.encrypt(new DirectEncrypter(current.find(keyId).orElseThrow()));
+            token.encrypt(new DirectEncrypter(derive.apply(current.find(keyId).orElseThrow())));
         } catch (JOSEException e) {
             throw new IllegalStateException("every JDK has AES-GCM", e);
         }
-        return new IssuedSession(new Session(key, name, origin, expires, policy), token.serialize());
+        return token.serialize();
+    }
+
+    /**
+     * Encrypts a text that every API server can {@link #unseal} until it expires. Each purpose has a key of its own, so that no such
+     * token is valid for another purpose, or as a session token.
+     *
+     * @throws IllegalStateException if there is no key
+     */
+    public String seal(String purpose, String text, Instant expires) {
+        JWTClaimsSet claims = new JWTClaimsSet.Builder()
+                .subject(text)
+                .expirationTime(Date.from(expires))
+                .build();
+        return encrypt(claims, key -> Hashes.hmacSha256(key, purpose));
+    }
+
+    /** Returns the text of a sealed token; empty if it has expired, or is not one of this cluster and purpose. */
+    public Optional<String> unseal(String purpose, String token) {
+        try {
+            return Optional.of(decrypt(token, key -> Hashes.hmacSha256(key, purpose)))
+                    .filter(claims ->
+                            Instant.now().isBefore(claims.getExpirationTime().toInstant()))
+                    .map(JWTClaimsSet::getSubject);
+        } catch (InvalidTokenException e) {
+            return Optional.empty();
+        }
     }
 
     /** 20 characters with 80 random bits. Clients of AWS know temporary credentials by the prefix ASIA. */
@@ -174,7 +208,7 @@ public final class SessionTokens {
      * @param accessKeyId that the request is signed with
      */
     public Session verify(String accessKeyId, String token) throws InvalidTokenException {
-        JWTClaimsSet claims = decrypt(token);
+        JWTClaimsSet claims = decrypt(token, UnaryOperator.identity());
         try {
             if (!accessKeyId.equals(claims.getJWTID())) {
                 throw InvalidTokenException.invalid("the session token belongs to another access key");
@@ -200,7 +234,7 @@ public final class SessionTokens {
         }
     }
 
-    private JWTClaimsSet decrypt(String token) throws InvalidTokenException {
+    private JWTClaimsSet decrypt(String token, UnaryOperator<byte[]> derive) throws InvalidTokenException {
         if (token.length() > MAX_TOKEN_LENGTH) {
             throw malformed();
         }
@@ -211,7 +245,7 @@ public final class SessionTokens {
             if (key.isEmpty() || !jwt.getHeader().getEncryptionMethod().equals(EncryptionMethod.A256GCM)) {
                 throw malformed();
             }
-            jwt.decrypt(new DirectDecrypter(key.get()));
+            jwt.decrypt(new DirectDecrypter(derive.apply(key.get())));
             return jwt.getJWTClaimsSet();
         } catch (ParseException | JOSEException e) {
             throw malformed();

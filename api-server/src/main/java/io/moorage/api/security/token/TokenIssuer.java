@@ -111,10 +111,18 @@ final class TokenIssuer {
 
     /** An OpenID Connect issuer. @param url the issuer's name in tokens */
     static TokenIssuer openIdConnect(String url, String audience, Documents documents) {
-        String base = url.endsWith("/") ? url.substring(0, url.length() - 1) : url;
-        TokenIssuer issuer = new TokenIssuer("issuer '" + url + "'", documents, base, null, audience);
+        TokenIssuer issuer = new TokenIssuer("issuer '" + url + "'", documents, baseUrl(url), null, audience);
         issuer.name = url;
         return issuer;
+    }
+
+    private static String baseUrl(String url) {
+        return url.endsWith("/") ? url.substring(0, url.length() - 1) : url;
+    }
+
+    /** Returns where an OpenID Connect issuer describes itself. */
+    static String discoveryUrl(String url) {
+        return baseUrl(url) + DISCOVERY;
     }
 
     /**

@@ -1,15 +1,9 @@
 package io.moorage.api.security.token;
 
-import com.nimbusds.jose.util.DefaultResourceRetriever;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.moorage.api.users.Users.Subject;
-import io.moorage.protocol.Reasons;
-import io.moorage.protocol.tls.CaCertificates;
 import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.net.URL;
-import java.security.GeneralSecurityException;
 import java.text.ParseException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,7 +14,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import javax.net.ssl.SSLSocketFactory;
 
 /**
  * Verifies bearer tokens (JWT, RFC 7519) and identifies their owner: a ServiceAccount of the Kubernetes cluster, or a user and the
@@ -183,46 +176,8 @@ public final class TokenVerifier {
                 name, claims.getIssuer(), subjects, claims.getExpirationTime().toInstant());
     }
 
-    /**
-     * Gets the small documents of an issuer. Only by HTTPS and without following redirects, so that neither an attacker on the network nor
-     * an open redirect at the issuer decides which keys this server trusts, or which addresses it connects to. Thread-safe.
-     */
-    private static final class HttpsDocuments implements Documents {
-        private static final int CONNECT_TIMEOUT_MS = 3000;
-        private static final int READ_TIMEOUT_MS = 3000;
-        private static final int MAX_BYTES = 256 * 1024;
-
-        private final String caCertificates;
-
-        /** @param caCertificates PEM; empty: those of the JDK */
-        HttpsDocuments(String caCertificates) {
-            this.caCertificates = caCertificates;
-        }
-
-        @Override
-        public String get(String url) throws IOException {
-            if (!url.startsWith("https://")) {
-                throw new IOException("'" + url + "' must be an https URL");
-            }
-            return new DefaultResourceRetriever(CONNECT_TIMEOUT_MS, READ_TIMEOUT_MS, MAX_BYTES, true, sockets()) {
-                @Override
-                protected HttpURLConnection openHTTPConnection(URL target) throws IOException {
-                    HttpURLConnection connection = super.openHTTPConnection(target);
-                    connection.setInstanceFollowRedirects(false);
-                    return connection;
-                }
-            }.retrieveResource(new URL(url)).getContent();
-        }
-
-        private SSLSocketFactory sockets() throws IOException {
-            if (caCertificates.isEmpty()) {
-                return null;
-            }
-            try {
-                return CaCertificates.context(caCertificates).getSocketFactory();
-            } catch (GeneralSecurityException e) {
-                throw new IOException("the issuer's CA certificates cannot be used: " + Reasons.of(e), e);
-            }
-        }
+    /** Returns the OpenID Connect issuers that are trusted at present. */
+    public List<OidcIssuer> issuers() {
+        return configured.get();
     }
 }

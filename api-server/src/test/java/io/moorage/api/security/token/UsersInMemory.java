@@ -52,7 +52,12 @@ public final class UsersInMemory implements Users {
     }
 
     @Override
-    public User update(String name, RateLimits.Update limits) {
+    public AccessKey rotateKey(String name) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public User update(String name, UserChange change) {
         throw new UnsupportedOperationException();
     }
 

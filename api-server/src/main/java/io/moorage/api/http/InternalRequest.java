@@ -1,0 +1,210 @@
+package io.moorage.api.http;
+
+import io.moorage.api.security.Principal;
+import jakarta.servlet.ReadListener;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.ServletInputStream;
+import jakarta.servlet.http.HttpServletRequestWrapper;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.Enumeration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.MDC;
+
+/**
+ * A request that the console makes for a signed-in user, within the request of a browser. It enters the servlet of the port on which that
+ * request arrived. So it passes the same routes, permissions, rate limits and audit log as a request from the network, and finds no route
+ * of administration on the data port.
+ *
+ * <p>It has the address of the browser, and of its headers only those that describe the client. Its sender is a servlet attribute, which
+ * nothing from the network can set. Not thread-safe.
+ */
+@NullMarked
+public final class InternalRequest extends HttpServletRequestWrapper {
+    private static final String SENDER = "io.moorage.sender";
+    private static final List<String> CLIENT_HEADERS =
+            List.of("Forwarded", "X-Forwarded-For", "X-Forwarded-Proto", "User-Agent", "Referer");
+
+    private final String method;
+    private final String path;
+    private final @Nullable String query;
+    private final Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    private final Map<String, Object> attributes = new HashMap<>();
+
+    private ServletInputStream body = new BytesInputStream(new byte[0]);
+    private long length;
+
+    /** The target is the percent-encoded path with its query. */
+    public InternalRequest(HttpExchange outer, Principal sender, String method, String target) {
+        super(outer.context().req());
+        attributes.put(SENDER, sender);
+        this.method = method;
+        int mark = target.indexOf('?');
+        this.path = mark < 0 ? target : target.substring(0, mark);
+        this.query = mark < 0 ? null : target.substring(mark + 1);
+        CLIENT_HEADERS.forEach(this::passHeader);
+        // S3 could take the browser's host for the name of a bucket.
+        header("Host", "localhost");
+        header("X-Request-Id", outer.requestId());
+    }
+
+    /** Returns who sends a request; empty if it came from the network. */
+    public static Optional<Principal> senderOf(HttpExchange exchange) {
+        return Optional.ofNullable((Principal) exchange.context().req().getAttribute(SENDER));
+    }
+
+    /** Sets a header. Like Jetty, the request has one character for each byte of its UTF-8. */
+    public InternalRequest header(String name, String value) {
+        headers.put(name, List.of(new String(value.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1)));
+        return this;
+    }
+
+    /** Copies a header of the browser's request, if it has it. */
+    public InternalRequest passHeader(String name) {
+        List<String> values = Collections.list(super.getHeaders(name));
+        if (!values.isEmpty()) {
+            headers.put(name, values);
+        }
+        return this;
+    }
+
+    public InternalRequest body(byte[] bytes) {
+        body = new BytesInputStream(bytes);
+        length = bytes.length;
+        return header("Content-Length", Long.toString(length));
+    }
+
+    /** Streams the body of the browser's request. */
+    public InternalRequest passBody() throws IOException {
+        body = super.getInputStream();
+        length = super.getContentLengthLong();
+        return passHeader("Content-Length").passHeader("Transfer-Encoding").passHeader("Content-Type");
+    }
+
+    /** Runs the request in this thread, and returns its response in memory. */
+    public CapturedResponse capture(HttpExchange outer) throws IOException {
+        CapturedResponse response = new CapturedResponse(outer.context().res());
+        run(outer, response);
+        return response;
+    }
+
+    /** Runs the request in this thread, and streams its response to the browser. */
+    public void forward(HttpExchange outer) throws IOException {
+        run(outer, outer.context().res());
+    }
+
+    private void run(HttpExchange outer, HttpServletResponse response) throws IOException {
+        try {
+            ServletContextRequest.getServletContextRequest(getRequest())
+                    .getMatchedResource()
+                    .getResource()
+                    .getServletHolder()
+                    .getServlet()
+                    .service(this, response);
+        } catch (ServletException e) {
+            throw new IllegalStateException("the servlet has served the outer request", e);
+        } finally {
+            MDC.put("request", outer.requestId());
+        }
+    }
+
+    @Override
+    public String getMethod() {
+        return method;
+    }
+
+    @Override
+    public String getRequestURI() {
+        return path;
+    }
+
+    @Override
+    public @Nullable String getQueryString() {
+        return query;
+    }
+
+    @Override
+    public @Nullable String getHeader(String name) {
+        List<String> values = headers.get(name);
+        return values == null ? null : values.get(0);
+    }
+
+    @Override
+    public Enumeration<String> getHeaders(String name) {
+        return Collections.enumeration(headers.getOrDefault(name, List.of()));
+    }
+
+    @Override
+    public Enumeration<String> getHeaderNames() {
+        return Collections.enumeration(headers.keySet());
+    }
+
+    @Override
+    public @Nullable String getContentType() {
+        return getHeader("Content-Type");
+    }
+
+    @Override
+    public long getContentLengthLong() {
+        return length;
+    }
+
+    @Override
+    public ServletInputStream getInputStream() {
+        return body;
+    }
+
+    /** Shares only the attributes of the connection, such as its TLS session. */
+    @Override
+    public @Nullable Object getAttribute(String name) {
+        return name.startsWith("org.eclipse.jetty.") ? super.getAttribute(name) : attributes.get(name);
+    }
+
+    @Override
+    public void setAttribute(String name, Object value) {
+        attributes.put(name, value);
+    }
+
+    private static final class BytesInputStream extends ServletInputStream {
+        private final ByteArrayInputStream bytes;
+
+        BytesInputStream(byte[] bytes) {
+            this.bytes = new ByteArrayInputStream(bytes);
+        }
+
+        @Override
+        public int read() {
+            return bytes.read();
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int count) {
+            return bytes.read(target, offset, count);
+        }
+
+        @Override
+        public boolean isFinished() {
+            return bytes.available() == 0;
+        }
+
+        @Override
+        public boolean isReady() {
+            return true;
+        }
+
+        @Override
+        public void setReadListener(ReadListener listener) {
+            throw new UnsupportedOperationException("handlers block");
+        }
+    }
+}

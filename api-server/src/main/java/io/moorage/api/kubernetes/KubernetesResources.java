@@ -1,0 +1,258 @@
+package io.moorage.api.kubernetes;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.base.Suppliers;
+import io.fabric8.kubernetes.api.model.Condition;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.Resource;
+import io.moorage.api.cluster.ResourceAccess;
+import io.moorage.api.cluster.ResourceAccess.ClusterCondition;
+import io.moorage.api.cluster.ResourceAccess.ClusterState;
+import io.moorage.api.cluster.ResourceAccess.Protection;
+import io.moorage.api.cluster.ResourceAccess.VolumeResource;
+import io.moorage.api.kubernetes.ResourcePatcher.JsonPatch;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
+import io.moorage.crds.ApiSpec;
+import io.moorage.crds.Backup;
+import io.moorage.crds.CommonTypes.DeletionPolicy;
+import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.Moorage;
+import io.moorage.crds.MoorageResource;
+import io.moorage.crds.PromisedSpace;
+import io.moorage.crds.ScheduledBackup;
+import io.moorage.crds.SiteTypes;
+import io.moorage.crds.StorageClusterStatus;
+import io.moorage.crds.StorageClusterStatusBuilder;
+import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeStatus;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.v1.ErrorCode;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the watched StorageCluster and Volumes. Lists backups only when they are asked for, at most every 10 s. Thread-safe. */
+@NullMarked
+final class KubernetesResources implements ResourceAccess {
+    private static final int MAX_BACKUPS = 10;
+    private static final long BACKUPS_MAX_AGE_SECONDS = 10;
+    private static final Duration WATCH_WAIT = Duration.ofSeconds(3);
+    private static final String REPLICATING = "Replicating";
+
+    private record Backups(List<Backup> made, List<ScheduledBackup> schedules, String problem) {}
+
+    private final KubernetesConnection kubernetes;
+    private final ClusterWatch watch;
+    private final KubernetesErrors errors;
+    private final ResourcePatcher patcher;
+    private final boolean hasOperatorsRole;
+    private final Supplier<Backups> backups;
+
+    KubernetesResources(
+            KubernetesConnection kubernetes, ClusterWatch watch, KubernetesErrors errors, boolean hasOperatorsRole) {
+        this.kubernetes = kubernetes;
+        this.watch = watch;
+        this.errors = errors;
+        this.patcher = new ResourcePatcher(errors);
+        this.hasOperatorsRole = hasOperatorsRole;
+        this.backups = Suppliers.memoizeWithExpiration(this::listBackups, Duration.ofSeconds(BACKUPS_MAX_AGE_SECONDS));
+    }
+
+    @Override
+    public Optional<ClusterState> cluster() {
+        return watch.cluster().map(cluster -> {
+            ApiSpec api = cluster.getSpec().api();
+            StorageClusterStatus status = Objects.requireNonNullElseGet(
+                    cluster.getStatus(),
+                    () -> StorageClusterStatusBuilder.builder().build());
+            return new ClusterState(
+                    kubernetes.cluster(),
+                    kubernetes.namespace(),
+                    status.conditions().stream()
+                            .map(each -> new ClusterCondition(
+                                    each.getType(), each.getStatus(), each.getReason(), each.getMessage()))
+                            .toList(),
+                    Objects.requireNonNullElse(status.capacityBytes(), 0L),
+                    Objects.requireNonNullElse(status.usedBytes(), 0L),
+                    // The field that cannot be read may be the one that turns the console off.
+                    api.hasConsole()
+                            && cluster.unreadable()
+                                    .filter(why -> why.field().startsWith("spec.api"))
+                                    .isEmpty(),
+                    !hasOperatorsRole || Boolean.TRUE.equals(api.manageUsers()));
+        });
+    }
+
+    /** Reads the JSON itself, which may have fields of a later release. */
+    @Override
+    public VolumeResource volume(String name) {
+        find(name);
+        try {
+            String json = kubernetes
+                    .client()
+                    .raw("/apis/" + HasMetadata.getApiVersion(Volume.class) + "/namespaces/" + kubernetes.namespace()
+                            + "/volumes/" + name);
+            if (json == null) {
+                throw VolumeResources.notFound(name);
+            }
+            JsonNode volume = kubernetes.client().getKubernetesSerialization().unmarshal(json, JsonNode.class);
+            return new VolumeResource(
+                    kubernetes.namespace(), volume.at("/metadata/generation").asLong(), volume.path("spec"));
+        } catch (KubernetesClientException e) {
+            throw errors.of(e, "get volume '" + name + "'");
+        }
+    }
+
+    @Override
+    public void replaceSpec(String name, long generation, JsonNode spec) {
+        Volume patched = change(name, "patch", (resource, volume) -> {
+            if (volume.getMetadata().getGeneration() != generation) {
+                throw new MoorageException(
+                        ErrorCode.ERROR_CODE_CONFLICT,
+                        "the spec of volume '" + name + "' has changed since generation " + generation
+                                + "; read it again, and repeat your change");
+            }
+            return patcher.patchStrictly(resource, new JsonPatch(volume).set("/spec", spec));
+        });
+        watch.await(
+                () -> watch.volume(name)
+                        .filter(seen -> seen.getMetadata().getGeneration()
+                                < patched.getMetadata().getGeneration())
+                        .isEmpty(),
+                WATCH_WAIT);
+    }
+
+    @Override
+    public void deleteVolume(String name) {
+        Volume deleted = change(name, "delete", (resource, volume) -> {
+            resource.lockResourceVersion(volume.getMetadata().getResourceVersion())
+                    .delete();
+            return volume;
+        });
+        watch.forgetQuery(name);
+        watch.await(
+                () -> watch.volume(name)
+                        .filter(seen ->
+                                VolumeResources.sameObject(seen, deleted) && !VolumeResources.isBeingDeleted(seen))
+                        .isEmpty(),
+                WATCH_WAIT);
+    }
+
+    private Volume change(String name, String verb, BiFunction<Resource<Volume>, Volume, Volume> attempt) {
+        find(name);
+        Resource<Volume> resource = kubernetes.resource(Volume.class, name);
+        return patcher.retry(
+                resource, verb + " volume '" + name + "'", () -> VolumeResources.notFound(name), volume -> {
+                    if (!watch.belongsToCluster(volume)) {
+                        throw VolumeResources.notFound(name);
+                    }
+                    return attempt.apply(resource, volume);
+                });
+    }
+
+    private Volume find(String name) {
+        return watch.volume(name)
+                .or(() -> watch.query(name))
+                .filter(volume -> !name.equals(VolumeRef.SYSTEM))
+                .orElseThrow(() -> VolumeResources.notFound(name));
+    }
+
+    @Override
+    public Protection protection(String name) {
+        Volume volume = find(name);
+        Backups all = backups.get();
+        Reference reference = new Reference(name);
+        List<BackupRun> own = all.made().stream()
+                .filter(backup -> backup.getSpec().source() != null
+                        && reference.equals(backup.getSpec().source().volumeRef()))
+                .sorted(Comparator.comparing(
+                                (Backup backup) -> backup.getMetadata().getCreationTimestamp())
+                        .reversed())
+                .map(KubernetesResources::state)
+                .toList();
+        return new Protection(
+                own.stream()
+                        .filter(backup -> backup.complete() && backup.unreadableFiles() == 0)
+                        .findFirst()
+                        .orElse(null),
+                own.stream().limit(MAX_BACKUPS).toList(),
+                all.schedules().stream()
+                        .filter(each -> each.getSpec().volumes().isEmpty()
+                                || each.getSpec().volumes().contains(reference))
+                        .map(each -> new BackupSchedule(
+                                each.getMetadata().getName(),
+                                each.getSpec().schedule(),
+                                each.getSpec().repository().url(),
+                                each.getSpec().suspend(),
+                                each.getStatus() == null
+                                        ? null
+                                        : each.getStatus().nextScheduleTime()))
+                        .toList(),
+                all.problem(),
+                site(volume),
+                volume.getSpec().deletionPolicy() == DeletionPolicy.RETAIN
+                        ? null
+                        : watch.cluster()
+                                .map(cluster -> cluster.getSpec().keepDeletedFor())
+                                .orElse("0s"));
+    }
+
+    private Backups listBackups() {
+        try {
+            return new Backups(list(Backup.class), list(ScheduledBackup.class), "");
+        } catch (KubernetesClientException e) {
+            return new Backups(List.of(), List.of(), Reasons.of(errors.of(e, "list backups")));
+        }
+    }
+
+    private <T extends HasMetadata> List<T> list(Class<T> type) {
+        return kubernetes.client().resources(type).inNamespace(kubernetes.namespace()).list().getItems().stream()
+                .filter(each -> !MoorageResource.isUnreadable(each))
+                .toList();
+    }
+
+    private static BackupRun state(Backup backup) {
+        Optional<Backup.BackupStatus> status = Optional.ofNullable(backup.getStatus());
+        Optional<Condition> ready = status.stream()
+                .flatMap(found -> found.conditions().stream())
+                .filter(condition -> Moorage.READY.equals(condition.getType()))
+                .findFirst();
+        return new BackupRun(
+                backup.getMetadata().getName(),
+                backup.getSpec().repository().url(),
+                status.map(Backup.BackupStatus::backupId).isPresent(),
+                ready.map(Condition::getReason).orElse("Pending"),
+                ready.map(Condition::getMessage).orElse(""),
+                status.map(Backup.BackupStatus::startTime).orElse(null),
+                status.map(Backup.BackupStatus::completionTime).orElse(null),
+                status.map(Backup.BackupStatus::size).map(PromisedSpace::bytes).orElse(0L),
+                status.map(found -> found.unreadable().size()).orElse(0));
+    }
+
+    private static @Nullable SiteState site(Volume volume) {
+        SiteTypes.ReplicateTo target = volume.getSpec().replicateTo();
+        if (target == null) {
+            return null;
+        }
+        Optional<SiteTypes.ReplicationStatus> status =
+                Optional.ofNullable(volume.getStatus()).map(VolumeStatus::replication);
+        return new SiteState(
+                target.site(),
+                status.map(SiteTypes.ReplicationStatus::role).orElse("Pending"),
+                status.map(SiteTypes.ReplicationStatus::checkpointTime).orElse(null),
+                status.map(SiteTypes.ReplicationStatus::lagSeconds).orElse(null),
+                status.map(SiteTypes.ReplicationStatus::lagBytes).orElse(null),
+                VolumeResources.condition(volume, REPLICATING)
+                        .filter(condition -> !"True".equals(condition.getStatus()))
+                        .map(Condition::getMessage)
+                        .orElse(""));
+    }
+}
