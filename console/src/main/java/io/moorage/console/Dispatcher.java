@@ -1,0 +1,120 @@
+package io.moorage.console;
+
+import io.moorage.api.console.ConsoleHost;
+import io.moorage.api.errors.Problem;
+import io.moorage.api.http.BrowserGuard;
+import io.moorage.api.http.HttpExchange;
+import io.moorage.api.rest.RestFrontEnd.Route;
+import io.moorage.api.security.Authorizer;
+import io.moorage.client.MoorageException;
+import io.moorage.console.ConsoleRoutes.ConsoleRoute;
+import io.moorage.console.ConsoleRoutes.Guard;
+import io.moorage.console.signin.Logins;
+import io.moorage.console.web.FormFields;
+import io.moorage.console.web.Href;
+import io.moorage.console.web.Visit;
+import io.moorage.protocol.Hashes;
+import jakarta.servlet.http.HttpServletRequest;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.NullMarked;
+
+/** Takes a request to its handler: checks its origin, its login and its CSRF token, and shows errors as pages. Thread-safe. */
+@NullMarked
+public final class Dispatcher implements ConsoleHost.Pages {
+    private static final String ROOT = "/console/";
+
+    /** An edited text of 64 KiB, percent-encoded and with CRLF, or the manifest of a volume. */
+    private static final int MAX_FORM_BYTES = 512 * 1024;
+
+    private static final int MAX_SIGN_IN_BYTES = 16 * 1024;
+
+    /** What the API server finds on the class path. */
+    public static final class Provider implements ConsoleHost.Plugin {
+        @Override
+        public ConsoleHost.Pages open(ConsoleHost host) {
+            return new Dispatcher(host);
+        }
+    }
+
+    private final ConsoleRoutes routes;
+    private final Logins logins;
+
+    private Dispatcher(ConsoleHost host) {
+        this.routes = new ConsoleRoutes(host);
+        this.logins = new Logins(host);
+    }
+
+    @Override
+    public void handle(HttpExchange exchange, List<Route> served) throws IOException {
+        Visit visit = new Visit(exchange, served);
+        String path = exchange.context().req().getRequestURI();
+        if (!path.startsWith(ROOT)) {
+            visit.redirect("console/");
+            return;
+        }
+        String name = path.substring(ROOT.length());
+        if (name.contains("/")) {
+            // The relative URLs of an error page would lead nowhere.
+            throw Problem.notFound("the console has no such page");
+        }
+        try {
+            dispatch(visit, name);
+        } catch (Problem e) {
+            fail(visit, e);
+        } catch (MoorageException e) {
+            fail(visit, Problem.of(e));
+        }
+    }
+
+    private void dispatch(Visit visit, String name) throws IOException {
+        HttpExchange exchange = visit.exchange();
+        HttpServletRequest request = exchange.context().req();
+        ConsoleRoute route = routes.find(request.getMethod(), name);
+        exchange.setOperation(ROOT + name);
+        if (!BrowserGuard.isSameOrigin(request)) {
+            throw new Problem(403, "forbidden", "a web page of another origin may not change anything here");
+        }
+        boolean isGet = route.method().equals("GET");
+        String query = Objects.requireNonNullElse(request.getQueryString(), "");
+        if (route.guard() == Guard.OPEN) {
+            exchange.setAuthorizerOfPage(Authorizer.anonymous());
+        } else if (!logins.resume(visit)) {
+            askToSignIn(visit, isGet && !name.isEmpty() ? name + (query.isEmpty() ? "" : "?" + query) : "");
+            return;
+        } else if (!isGet
+                && !MessageDigest.isEqual(
+                        Hashes.sha256(visit.csrfToken()), Hashes.sha256(exchange.header("X-CSRF-Token")))) {
+            throw new Problem(403, "forbidden", "this page belongs to another login; reload it");
+        }
+        visit.setFields(new FormFields(query));
+        if (!isGet && !route.streamsBody()) {
+            exchange.withBody(
+                    route.guard() == Guard.OPEN ? MAX_SIGN_IN_BYTES : MAX_FORM_BYTES,
+                    body -> visit.setFields(new FormFields(query, new String(body, StandardCharsets.UTF_8))));
+        }
+        route.handler().handle(visit);
+    }
+
+    private static void askToSignIn(Visit visit, String next) {
+        visit.redirect(Href.to("sign-in", "next", next));
+        if (visit.isByScript()) {
+            throw new Problem(401, "unauthenticated", "the login has ended; sign in again");
+        }
+    }
+
+    private static void fail(Visit visit, Problem problem) {
+        HttpExchange exchange = visit.exchange();
+        if (visit.isByScript()) {
+            problem.write(exchange.context(), exchange.requestId());
+            // It would make the browser ask for a password by itself.
+            exchange.context().res().setHeader("WWW-Authenticate", null);
+        } else {
+            exchange.context().status(problem.status());
+            visit.render("error", problem);
+        }
+    }
+}

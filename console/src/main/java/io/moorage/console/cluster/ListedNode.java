@@ -1,0 +1,26 @@
+package io.moorage.console.cluster;
+
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * A storage node as the REST API shows it.
+ *
+ * @param maintenance none, cordoned, draining or drained
+ */
+@NullMarked
+public record ListedNode(
+        String name,
+        String state,
+        String maintenance,
+        String zone,
+        String version,
+        long capacityBytes,
+        long freeBytes) {
+    public boolean answers() {
+        return !state.equals("Unreachable");
+    }
+
+    public long usedBytes() {
+        return capacityBytes - freeBytes;
+    }
+}

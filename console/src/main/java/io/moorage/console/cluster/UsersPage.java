@@ -1,0 +1,271 @@
+package io.moorage.console.cluster;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.moorage.admin.control.RateLimits;
+import io.moorage.api.cluster.ResourceAccess.ClusterState;
+import io.moorage.api.errors.Problem;
+import io.moorage.api.http.HttpExchange;
+import io.moorage.console.volumes.ListedVolume;
+import io.moorage.console.volumes.VolumePage;
+import io.moorage.console.web.Href;
+import io.moorage.console.web.Outcome;
+import io.moorage.console.web.ShellLine;
+import io.moorage.console.web.Slice;
+import io.moorage.console.web.Visit;
+import io.moorage.crds.Moorage;
+import io.moorage.protocol.PercentCoding;
+import io.moorage.protocol.Reasons;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Users with their keys and grants. If this server may not change StorageUsers, each action shows what to apply instead. */
+@NullMarked
+public final class UsersPage {
+    private static final String PATH = "/storage/users";
+    private static final String NOT_MANAGED =
+            "Nothing has changed yet: API servers change users only if the StorageCluster has spec.api.manageUsers.";
+
+    /** A user as the REST API shows it. */
+    public record ListedUser(
+            String name,
+            String accessKeyId,
+            boolean suspended,
+            String clusterRole,
+            List<GrantRow> grants,
+            List<SubjectRow> subjects,
+            RateLimits rateLimits,
+            String createdAt) {}
+
+    /** A grant. Its prefix is "" for the whole volume. */
+    public record GrantRow(String volume, String prefix, String access) {
+        /** Returns the form of the option --grant. */
+        public String text() {
+            return volume + (prefix.isEmpty() ? "" : "/" + prefix) + ":" + access;
+        }
+    }
+
+    /** Whose tokens sign in as a user. */
+    public record SubjectRow(String kind, String name) {}
+
+    /** Whether a user may do something, and by which rule. */
+    public record Verdict(boolean allowed, String rule, String publicAccess) {}
+
+    /** The verdict is null unless the query asks for one. */
+    public record UserList(
+            Slice<ListedUser> users,
+            boolean isManaged,
+            List<String> volumes,
+            @Nullable Verdict verdict,
+            String verdictProblem) {}
+
+    /** One user. */
+    public record UserForm(ListedUser user, boolean isManaged, List<String> volumes) {}
+
+    private UsersPage() {}
+
+    public static void list(Visit visit) throws IOException {
+        Slice<ListedUser> users = Slice.of(visit, visit.api().items(PATH, ListedUser.class), ListedUser::name);
+        Verdict verdict = null;
+        String problem = "";
+        if (!visit.param("who").isEmpty()) {
+            try {
+                verdict = visit.api()
+                        .get(
+                                Href.to(
+                                        path(visit.param("who")) + "/access",
+                                        "action",
+                                        visit.param("action"),
+                                        "volume",
+                                        visit.param("volume"),
+                                        "key",
+                                        visit.param("key")),
+                                Verdict.class);
+            } catch (Problem e) {
+                problem = Reasons.of(e);
+            }
+        }
+        visit.render("users", new UserList(users, cluster(visit).managesUsers(), volumeNames(visit), verdict, problem));
+    }
+
+    public static void show(Visit visit) throws IOException {
+        visit.render("user", new UserForm(find(visit), cluster(visit).managesUsers(), volumeNames(visit)));
+    }
+
+    public static Outcome create(Visit visit) throws IOException {
+        String name = visit.required("name").strip();
+        String role = visit.required("clusterRole");
+        List<GrantRow> grants = grants(visit);
+        ClusterState cluster = cluster(visit);
+        if (!cluster.managesUsers()) {
+            ObjectNode spec = JsonNodeFactory.instance.objectNode();
+            spec.putObject("clusterRef").put("name", cluster.name());
+            if (!role.equals("None")) {
+                spec.put("clusterRole", role);
+            }
+            spec.set("grants", specOf(grants));
+            return Outcome.toApply(
+                    "users",
+                    NOT_MANAGED + " The operator writes the key to the Secret " + name + ".",
+                    VolumePage.applyCommand("StorageUser", cluster.namespace(), name, spec));
+        }
+        JsonNode user = visit.api().send("POST", PATH, Map.of("name", name, "clusterRole", role, "grants", grants));
+        List<String> arguments = new ArrayList<>(List.of(name));
+        if (!role.equals("None") || grants.isEmpty()) {
+            arguments.addAll(List.of("--cluster-role", role));
+        }
+        grants.forEach(grant -> arguments.addAll(List.of("--grant", grant.text())));
+        return withKey(user, "User " + name + " is created.", ShellLine.of("moorage user create", arguments));
+    }
+
+    public static Outcome save(Visit visit) throws IOException {
+        String name = find(visit).name();
+        String role = visit.required("clusterRole");
+        List<GrantRow> grants = grants(visit);
+        List<SubjectRow> subjects = visit.fields().rows("subject", "kind").stream()
+                .map(row -> new SubjectRow(row.get(1), row.get(0).strip()))
+                .toList();
+        boolean suspended = visit.fields().has("suspended");
+        RateLimits limits = new RateLimits(limit(visit, "requestsPerSecond"), limit(visit, "bytesPerSecond"));
+
+        ObjectNode patch = JsonNodeFactory.instance.objectNode();
+        ObjectNode spec = patch.putObject("spec")
+                .put("clusterRole", role.equals("None") ? null : role)
+                .put("suspended", suspended);
+        spec.set("grants", specOf(grants));
+        ArrayNode listed = spec.putArray("subjects");
+        subjects.forEach(subject -> addSubject(listed.addObject(), subject));
+        spec.putObject("rateLimits")
+                .put(
+                        "requestsPerSecond",
+                        limits.requestsPerSecond() == 0 ? null : Long.valueOf(limits.requestsPerSecond()))
+                .put("bytesPerSecond", limits.bytesPerSecond() == 0 ? null : Long.valueOf(limits.bytesPerSecond()));
+        ClusterState cluster = cluster(visit);
+        String command = kubectl(cluster, "patch", name, "--type", "merge", "--patch", patch.toString());
+        if (!cluster.managesUsers()) {
+            return Outcome.toApply(page(name), NOT_MANAGED, command);
+        }
+        visit.api()
+                .send(
+                        "PATCH",
+                        path(name),
+                        Map.of(
+                                "clusterRole",
+                                role,
+                                "grants",
+                                grants,
+                                "subjects",
+                                subjects,
+                                "suspended",
+                                suspended,
+                                "rateLimits",
+                                limits));
+        return Outcome.done(page(name), "User " + name + " is saved.", command);
+    }
+
+    public static Outcome rotateKey(Visit visit) throws IOException {
+        String name = find(visit).name();
+        ClusterState cluster = cluster(visit);
+        String command = kubectl(
+                cluster,
+                "annotate",
+                name,
+                "--overwrite",
+                Moorage.ROTATE_ANNOTATION + "=" + Instant.now().getEpochSecond());
+        return cluster.managesUsers()
+                ? withKey(
+                        visit.api().send("POST", path(name) + "/key"),
+                        "User " + name
+                                + " has a new key. The former one works for spec.rotationGrace, by default 24 hours.",
+                        command)
+                : Outcome.toApply(page(name), NOT_MANAGED, command);
+    }
+
+    public static Outcome delete(Visit visit) throws IOException {
+        String name = find(visit).name();
+        visit.confirm(name);
+        ClusterState cluster = cluster(visit);
+        if (!cluster.managesUsers()) {
+            return Outcome.toApply(page(name), NOT_MANAGED, kubectl(cluster, "delete", name));
+        }
+        visit.api().send("DELETE", path(name));
+        return Outcome.done("users", "User " + name + " is deleted.", ShellLine.of("moorage user rm", name));
+    }
+
+    private static Outcome withKey(JsonNode user, String text, String command) {
+        String key = "AWS_ACCESS_KEY_ID=" + user.path("accessKeyId").asText() + "\nAWS_SECRET_ACCESS_KEY="
+                + user.path("secretAccessKey").asText();
+        return Outcome.done(
+                        page(user.path("name").asText()),
+                        text + " Copy the secret now: the console shows it only once.",
+                        command)
+                .showing(new Outcome.Snippet("Access key", key, false));
+    }
+
+    private static List<GrantRow> grants(Visit visit) {
+        return visit.fields().rows("grantVolume", "grantPrefix", "grantAccess").stream()
+                .map(row -> new GrantRow(row.get(0).strip(), row.get(1), row.get(2)))
+                .toList();
+    }
+
+    private static ArrayNode specOf(List<GrantRow> grants) {
+        ArrayNode spec = JsonNodeFactory.instance.arrayNode();
+        for (GrantRow grant : grants) {
+            ObjectNode item = spec.addObject().put("volume", grant.volume()).put("access", grant.access());
+            if (!grant.prefix().isEmpty()) {
+                item.put("prefix", grant.prefix());
+            }
+        }
+        return spec;
+    }
+
+    private static void addSubject(ObjectNode item, SubjectRow subject) {
+        int slash = subject.kind().equals("ServiceAccount") ? subject.name().indexOf('/') : -1;
+        item.put("kind", subject.kind()).put("name", subject.name().substring(slash + 1));
+        if (slash >= 0) {
+            item.put("namespace", subject.name().substring(0, slash));
+        }
+    }
+
+    private static long limit(Visit visit, String field) {
+        return visit.param(field).isBlank() ? 0 : HttpExchange.number(field, visit.param(field), 0, Long.MAX_VALUE);
+    }
+
+    private static ListedUser find(Visit visit) throws IOException {
+        String name = visit.required("user");
+        return visit.api().items(PATH, ListedUser.class).stream()
+                .filter(user -> user.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> Problem.notFound("there is no user '" + name + "'"));
+    }
+
+    private static ClusterState cluster(Visit visit) throws IOException {
+        return visit.api().get("/storage/cluster", ClusterState.class);
+    }
+
+    private static List<String> volumeNames(Visit visit) throws IOException {
+        return ListedVolume.all(visit).stream()
+                .map(ListedVolume::name)
+                .limit(1000)
+                .toList();
+    }
+
+    private static String kubectl(ClusterState cluster, String verb, String... arguments) {
+        return ShellLine.of(ShellLine.of("kubectl --namespace", cluster.namespace(), verb, "storageuser"), arguments);
+    }
+
+    private static String path(String user) {
+        return PATH + "/" + PercentCoding.encode(user);
+    }
+
+    private static String page(String user) {
+        return Href.to("user", "user", user);
+    }
+}

@@ -1,0 +1,115 @@
+package io.moorage.console.files;
+
+import io.moorage.api.security.Authorizer.Permission;
+import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.console.web.Href;
+import io.moorage.console.web.Visit;
+import io.moorage.protocol.PercentCoding;
+import io.moorage.protocol.PointInTime;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * A file or a directory in a state of a volume.
+ *
+ * @param path a key; that of a directory is "" or ends with "/"
+ * @param state name of a snapshot, or a time; "" for the present
+ */
+@NullMarked
+public record FileAddress(String volume, String path, String state) {
+    /** Reads the parameters {@code volume}, {@code path} and {@code state}. */
+    static FileAddress of(Visit visit) {
+        return new FileAddress(visit.required("volume"), visit.param("path"), visit.param("state"));
+    }
+
+    /** Like {@link #of}, for a key in the present state. */
+    static FileAddress ofKey(Visit visit) {
+        return new FileAddress(visit.required("volume"), visit.required("path"), "");
+    }
+
+    public FileAddress withPath(String other) {
+        return new FileAddress(volume, other, state);
+    }
+
+    public FileAddress withState(String other) {
+        return new FileAddress(volume, path, other);
+    }
+
+    public boolean isDirectory() {
+        return path.isEmpty() || path.endsWith("/");
+    }
+
+    public boolean isPresent() {
+        return state.isEmpty();
+    }
+
+    /** Returns the state as RFC 3339 if it is such a time, else "". */
+    public String moment() {
+        try {
+            return Instant.parse(state).toString();
+        } catch (DateTimeParseException e) {
+            return "";
+        }
+    }
+
+    public FileAddress parent() {
+        return withPath(path.substring(0, path.lastIndexOf('/', path.length() - 2) + 1));
+    }
+
+    /** Returns the last segment without its slash; the volume's name for its top. */
+    public String name() {
+        String name = path.substring(parent().path.length(), path.length() - (path.endsWith("/") ? 1 : 0));
+        return path.isEmpty() ? volume : name.isEmpty() ? "/" : name;
+    }
+
+    /** Returns the directories above this address, beginning with the top of the volume. */
+    public List<FileAddress> ancestors() {
+        Deque<FileAddress> all = new ArrayDeque<>();
+        for (FileAddress each = this; !each.path.isEmpty(); each = each.parent()) {
+            all.addFirst(each.parent());
+        }
+        return List.copyOf(all);
+    }
+
+    /** Returns the URL of a page or an action for this address, with more parameters. */
+    public String href(String route, String... parameters) {
+        return Href.to(Href.to(route, "volume", volume, "path", path, "state", state), parameters);
+    }
+
+    /** Returns the URL of the page that shows it. */
+    public String page() {
+        return href(isDirectory() ? "files" : "file");
+    }
+
+    /** Returns the form that the moorage command takes. */
+    public String text() {
+        return volume + (isPresent() ? "" : "@" + state) + ":" + path;
+    }
+
+    /** Returns the URL in the REST API, with more parameters. */
+    String rest(String... parameters) {
+        return Href.to(
+                Href.to(
+                        Href.volume(volume) + "/files/" + PercentCoding.encodePath(path),
+                        PointInTime.isTime(state) ? "at" : "snapshot",
+                        state),
+                parameters);
+    }
+
+    /** Returns the URL of the present state in the S3 API. */
+    String s3() {
+        return Href.bucket(volume) + "/" + PercentCoding.encodePath(path);
+    }
+
+    public boolean isWritableFor(Visit visit) {
+        return isPresent() && visit.may(Permission.WRITE, scope());
+    }
+
+    Scope scope() {
+        return isDirectory() ? Scope.below(volume, path) : Scope.key(volume, path);
+    }
+}

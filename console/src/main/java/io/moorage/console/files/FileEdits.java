@@ -1,0 +1,185 @@
+package io.moorage.console.files;
+
+import io.moorage.api.errors.Problem;
+import io.moorage.api.http.HttpExchange;
+import io.moorage.api.http.InternalRequest;
+import io.moorage.api.s3.bucket.Tags;
+import io.moorage.console.web.Href;
+import io.moorage.console.web.Outcome;
+import io.moorage.console.web.ShellLine;
+import io.moorage.console.web.Visit;
+import io.moorage.console.web.Words;
+import io.moorage.protocol.PercentCoding;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Changes of a file. They use S3, which keeps its stored headers and its encryption, and applies the volume's Object Lock. Text and metadata are
+ * written only if the file still has the version that the page showed.
+ */
+@NullMarked
+public final class FileEdits {
+    /** Headers of HeadObject that mean the same in PutObject and CopyObject. */
+    private static final List<String> KEPT_HEADERS = List.of(
+            "Cache-Control",
+            "Content-Disposition",
+            "Content-Encoding",
+            "Content-Language",
+            "Expires",
+            "x-amz-storage-class",
+            "x-amz-website-redirect-location",
+            "x-amz-server-side-encryption",
+            "x-amz-server-side-encryption-aws-kms-key-id");
+
+    /** A token of RFC 9110, because metadata travels in headers. */
+    private static final Pattern METADATA_NAME = Pattern.compile("[\\w!#$%&'*+.^`|~-]+");
+
+    private FileEdits() {}
+
+    public static Outcome saveText(Visit visit) throws IOException {
+        FileAddress file = FileAddress.ofKey(visit);
+        String lines = visit.param("text").replace("\r\n", "\n");
+        InternalRequest put = visit.api()
+                .request("PUT", file.s3())
+                .body((visit.fields().has("crlf") ? lines.replace("\n", "\r\n") : lines)
+                        .getBytes(StandardCharsets.UTF_8));
+        FileFacts facts = replaceUnchanged(visit, file, put);
+        FilePage.tags(visit, file)
+                .filter(tags -> tags.size() > 0)
+                .ifPresent(tags -> put.header("x-amz-tagging", tags.toHeader()));
+        write(visit, put, facts.type(), facts.metadata());
+        return Outcome.done(
+                file.page(),
+                "Saved " + Words.name(file.name()) + ".",
+                ShellLine.of("moorage kv cas", file.text(), "VALUE", "--expect-version", facts.version()));
+    }
+
+    public static Outcome saveMetadata(Visit visit) throws IOException {
+        FileAddress file = FileAddress.ofKey(visit);
+        Map<String, String> metadata = pairs(visit);
+        for (String name : metadata.keySet()) {
+            if (!METADATA_NAME.matcher(name).matches()) {
+                throw Problem.invalid(
+                        "the metadata name '" + name + "' may have only letters, digits, '-', '_' and '.'");
+            }
+        }
+        String type = visit.required("type").strip();
+        InternalRequest copy = copy(visit, file, "").header("x-amz-metadata-directive", "REPLACE");
+        replaceUnchanged(visit, file, copy);
+        write(visit, copy, type, metadata);
+        return Outcome.done(
+                file.page(),
+                "The metadata is saved.",
+                ShellLine.of(
+                        copyCommand(file, ""),
+                        "--metadata-directive",
+                        "REPLACE",
+                        "--content-type",
+                        type,
+                        "--metadata",
+                        HttpExchange.JSON.writeValueAsString(metadata)));
+    }
+
+    public static Outcome saveTags(Visit visit) throws IOException {
+        FileAddress file = FileAddress.ofKey(visit);
+        Map<String, String> tags = pairs(visit);
+        visit.api()
+                .call(visit.api()
+                        .request("PUT", file.s3() + "?tagging")
+                        .body(new Tags(tags).document().bytes()));
+        List<Map<String, String>> set = tags.entrySet().stream()
+                .<Map<String, String>>map(tag -> new TreeMap<>(Map.of("Key", tag.getKey(), "Value", tag.getValue())))
+                .toList();
+        return Outcome.done(
+                file.page(),
+                "The tags are saved.",
+                ShellLine.of(
+                        "aws s3api put-object-tagging --bucket",
+                        file.volume(),
+                        "--key",
+                        file.path(),
+                        "--tagging",
+                        HttpExchange.JSON.writeValueAsString(Map.of("TagSet", set))));
+    }
+
+    public static Outcome restoreVersion(Visit visit) throws IOException {
+        FileAddress file = FileAddress.ofKey(visit);
+        String version = visit.required("version");
+        InternalRequest copy = copy(visit, file, version);
+        keepHeaders(visit, Href.to(file.s3(), "versionId", version), copy);
+        visit.api().call(copy);
+        return Outcome.done(file.page(), "A copy of that version is the current one.", copyCommand(file, version));
+    }
+
+    private static InternalRequest copy(Visit visit, FileAddress file, String version) {
+        return visit.api()
+                .request("PUT", file.s3())
+                .header(
+                        "x-amz-copy-source",
+                        Href.to(PercentCoding.encodePath(file.volume() + "/" + file.path()), "versionId", version))
+                .body(new byte[0]);
+    }
+
+    private static String copyCommand(FileAddress file, String version) {
+        return ShellLine.of(
+                "aws s3api copy-object --bucket",
+                file.volume(),
+                "--key",
+                file.path(),
+                "--copy-source",
+                Href.to(file.volume() + "/" + file.path(), "versionId", version));
+    }
+
+    /** Makes a write conditional. The ETag is read first, so that it is not that of a later version than the one that is compared. */
+    private static FileFacts replaceUnchanged(Visit visit, FileAddress file, InternalRequest write) throws IOException {
+        write.header("If-Match", keepHeaders(visit, file.s3(), write).getOrDefault("ETag", ""));
+        FileFacts facts = FileFacts.get(visit, file);
+        if (!facts.version().equals(visit.required("version"))) {
+            throw changedMeanwhile();
+        }
+        return facts;
+    }
+
+    private static Map<String, String> keepHeaders(Visit visit, String source, InternalRequest write)
+            throws IOException {
+        Map<String, String> present =
+                visit.api().call(visit.api().request("HEAD", source)).headers();
+        KEPT_HEADERS.stream()
+                .filter(present::containsKey)
+                .forEach(name -> write.header(name, present.getOrDefault(name, "")));
+        return present;
+    }
+
+    private static void write(Visit visit, InternalRequest write, String type, Map<String, String> metadata)
+            throws IOException {
+        write.header("Content-Type", type);
+        metadata.forEach((name, value) -> write.header("x-amz-meta-" + name, value));
+        try {
+            visit.api().call(write);
+        } catch (Problem e) {
+            throw e.status() == 412 ? changedMeanwhile() : e;
+        }
+    }
+
+    private static Problem changedMeanwhile() {
+        return new Problem(
+                412,
+                "precondition-failed",
+                "nothing was saved, because the file has changed since this page showed it; copy your change, and reload the page");
+    }
+
+    private static Map<String, String> pairs(Visit visit) {
+        Map<String, String> pairs = new TreeMap<>();
+        for (List<String> row : visit.fields().rows("name", "value")) {
+            if (pairs.put(row.get(0).strip(), row.get(1)) != null) {
+                throw Problem.invalid("the name '" + row.get(0) + "' is there twice; remove one");
+            }
+        }
+        return pairs;
+    }
+}

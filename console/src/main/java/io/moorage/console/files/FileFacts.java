@@ -1,0 +1,47 @@
+package io.moorage.console.files;
+
+import io.moorage.api.http.CapturedResponse;
+import io.moorage.api.http.HttpDates;
+import io.moorage.console.web.Visit;
+import io.moorage.protocol.PercentCoding;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+
+/** What HEAD of the REST API says about a file. The time is of RFC 3339. */
+@NullMarked
+public record FileFacts(
+        long size, String type, String version, String modifiedAt, long coldBytes, Map<String, String> metadata) {
+    private static final String METADATA = "X-Moorage-Meta-";
+
+    /** Returns empty if there is no such file, or the user may not read it. */
+    static Optional<FileFacts> find(Visit visit, FileAddress file) throws IOException {
+        return visit.api().find(visit.api().request("HEAD", file.rest())).map(FileFacts::of);
+    }
+
+    static FileFacts get(Visit visit, FileAddress file) throws IOException {
+        return of(visit.api().call(visit.api().request("HEAD", file.rest())));
+    }
+
+    private static FileFacts of(CapturedResponse response) {
+        Map<String, String> headers = response.headers();
+        Map<String, String> metadata = new TreeMap<>();
+        headers.forEach((name, value) -> {
+            if (name.startsWith(METADATA)) {
+                metadata.put(name.substring(METADATA.length()), PercentCoding.decode(value));
+            }
+        });
+        return new FileFacts(
+                Long.parseLong(headers.getOrDefault("Content-Length", "0")),
+                headers.getOrDefault("Content-Type", ""),
+                headers.getOrDefault("X-Moorage-Version", ""),
+                HttpDates.parse(headers.getOrDefault("Last-Modified", ""))
+                        .orElse(Instant.EPOCH)
+                        .toString(),
+                Long.parseLong(headers.getOrDefault("X-Moorage-Cold-Bytes", "0")),
+                metadata);
+    }
+}

@@ -1,0 +1,173 @@
+package io.moorage.console.files;
+
+import io.moorage.api.errors.Problem;
+import io.moorage.api.http.CapturedResponse;
+import io.moorage.api.s3.bucket.Tags;
+import io.moorage.console.volumes.ListedVolume;
+import io.moorage.console.web.ApiCalls;
+import io.moorage.console.web.Href;
+import io.moorage.console.web.Visit;
+import io.moorage.console.web.Words;
+import io.moorage.protocol.PercentCoding;
+import io.moorage.protocol.Reasons;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.w3c.dom.Element;
+import org.w3c.dom.Node;
+
+/**
+ * A file: its preview, metadata, tags and versions.
+ *
+ * @param facts null if the file is deleted, and only its versions are left
+ * @param tags null in an earlier state, and if the user may not read them
+ */
+@NullMarked
+public record FilePage(
+        ListedVolume volume,
+        FileAddress file,
+        @Nullable FileFacts facts,
+        Preview preview,
+        @Nullable Map<String, String> tags,
+        List<VersionRow> versions) {
+    private static final int MAX_TEXT_BYTES = 64 * 1024;
+    private static final long MAX_PICTURE_BYTES = 32 << 20;
+    private static final String MAX_VERSIONS = "50";
+    private static final Pattern PICTURE_TYPE = Pattern.compile("image/(png|jpeg|gif|webp|avif|bmp|svg\\+xml).*");
+    private static final Pattern PICTURE_NAME = Pattern.compile("(?is).*\\.(png|jpe?g|gif|webp|avif|bmp)");
+    private static final Pattern NOT_TEXT = Pattern.compile("[\\x00-\\x08\\x0e-\\x1a\\x1c-\\x1f]");
+
+    /** Browsers would unify such line ends. */
+    private static final Pattern ODD_LINE_ENDS = Pattern.compile("\\r(?!\\n)");
+
+    private static final Pattern BARE_LF = Pattern.compile("(?<!\\r)\\n");
+
+    /** How a file is shown. */
+    public enum PreviewKind {
+        PICTURE,
+        EDITABLE,
+        TEXT,
+        START_OF_TEXT,
+        NONE
+    }
+
+    /** The text is the content, or for NONE the reason. */
+    public record Preview(PreviewKind kind, String text) {}
+
+    /** A version of S3 versioning. */
+    public record VersionRow(String id, boolean isLatest, boolean isDeletion, long size, String modifiedAt) {}
+
+    public static void show(Visit visit) throws IOException {
+        FileAddress file = FileAddress.ofKey(visit).withState(visit.param("state"));
+        if (file.isDirectory()) {
+            visit.redirect(file.page());
+            return;
+        }
+        ListedVolume volume = ListedVolume.get(visit, file.volume());
+        List<VersionRow> versions = volume.keepsVersions() && file.isPresent() ? versions(visit, file) : List.of();
+        FileFacts facts = versions.isEmpty()
+                ? FileFacts.get(visit, file)
+                : FileFacts.find(visit, file).orElse(null);
+        visit.render(
+                "file",
+                new FilePage(
+                        volume,
+                        file,
+                        facts,
+                        facts == null
+                                ? new Preview(
+                                        PreviewKind.NONE,
+                                        "This file is deleted. Restore one of its versions to bring it back.")
+                                : preview(visit, file, facts),
+                        facts != null && file.isPresent()
+                                ? tags(visit, file).map(Tags::tags).orElse(null)
+                                : null,
+                        versions));
+    }
+
+    static Optional<Tags> tags(Visit visit, FileAddress file) throws IOException {
+        Optional<CapturedResponse> response = visit.api().find(visit.api().request("GET", file.s3() + "?tagging"));
+        return response.isEmpty()
+                ? Optional.empty()
+                : Optional.of(Tags.read(new ByteArrayInputStream(response.get().body()), Tags.MAX_OF_OBJECT));
+    }
+
+    private static Preview preview(Visit visit, FileAddress file, FileFacts facts) throws IOException {
+        if (PICTURE_TYPE.matcher(facts.type()).matches()
+                || PICTURE_NAME.matcher(file.path()).matches()) {
+            return facts.size() <= MAX_PICTURE_BYTES
+                    ? new Preview(PreviewKind.PICTURE, "")
+                    : new Preview(PreviewKind.NONE, "This picture is too large for a preview.");
+        }
+        byte[] start = new byte[0];
+        try {
+            if (facts.size() > 0) {
+                start = visit.api()
+                        .call(visit.api()
+                                .request("GET", file.rest())
+                                .header("Range", "bytes=0-" + (MAX_TEXT_BYTES - 1))
+                                .header("If-Match", '"' + facts.version() + '"'))
+                        .body();
+            }
+        } catch (Problem e) {
+            return new Preview(PreviewKind.NONE, Words.sentence(Reasons.of(e)));
+        }
+        boolean isWhole = facts.size() <= MAX_TEXT_BYTES;
+        CharBuffer decoded = CharBuffer.allocate(start.length);
+        boolean isUtf8 = !StandardCharsets.UTF_8
+                .newDecoder()
+                .decode(ByteBuffer.wrap(start), decoded, isWhole)
+                .isError();
+        String text = decoded.flip().toString();
+        if (!isUtf8 || NOT_TEXT.matcher(text).find()) {
+            return new Preview(
+                    PreviewKind.NONE, "There is no preview, because this is neither a picture nor UTF-8 text.");
+        }
+        boolean hasMixedLineEnds = ODD_LINE_ENDS.matcher(text).find()
+                || (text.contains("\r") && BARE_LF.matcher(text).find());
+        return new Preview(
+                !isWhole
+                        ? PreviewKind.START_OF_TEXT
+                        : file.isWritableFor(visit) && !hasMixedLineEnds ? PreviewKind.EDITABLE : PreviewKind.TEXT,
+                text);
+    }
+
+    /** The key itself sorts before all longer keys, so its newest versions lead the listing. */
+    private static List<VersionRow> versions(Visit visit, FileAddress file) throws IOException {
+        String target = Href.to(
+                Href.bucket(file.volume()) + "?versions",
+                "prefix",
+                file.path(),
+                "max-keys",
+                MAX_VERSIONS,
+                "encoding-type",
+                "url");
+        Optional<CapturedResponse> response = visit.api().find(visit.api().request("GET", target));
+        List<VersionRow> rows = new ArrayList<>();
+        for (Node node =
+                        response.isEmpty() ? null : ApiCalls.xml(response.get()).getFirstChild();
+                node != null;
+                node = node.getNextSibling()) {
+            if (node instanceof Element version
+                    && PercentCoding.decodeQuery(ApiCalls.text(version, "Key")).equals(file.path())) {
+                boolean isDeletion = version.getTagName().equals("DeleteMarker");
+                rows.add(new VersionRow(
+                        ApiCalls.text(version, "VersionId"),
+                        ApiCalls.text(version, "IsLatest").equals("true"),
+                        isDeletion,
+                        isDeletion ? 0 : Long.parseLong(ApiCalls.text(version, "Size")),
+                        ApiCalls.text(version, "LastModified")));
+            }
+        }
+        return rows;
+    }
+}

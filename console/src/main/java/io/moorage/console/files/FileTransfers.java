@@ -1,0 +1,71 @@
+package io.moorage.console.files;
+
+import io.moorage.console.web.Href;
+import io.moorage.console.web.Visit;
+import io.moorage.protocol.PercentCoding;
+import java.io.IOException;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Streams uploads and downloads between the browser and the APIs. These sandbox what they return, so a stored page or SVG runs no script in the
+ * console's origin.
+ */
+@NullMarked
+public final class FileTransfers {
+    private FileTransfers() {}
+
+    public static void download(Visit visit) throws IOException {
+        download(visit, FileAddress.ofKey(visit).withState(visit.param("state")), visit.param("version"));
+    }
+
+    /** Only REST reads moments, and only S3 reads versions. */
+    static void download(Visit visit, FileAddress file, String version) throws IOException {
+        String target = file.isPresent()
+                ? Href.to(
+                        file.s3(),
+                        "versionId",
+                        version,
+                        "response-cache-control",
+                        "no-store",
+                        "response-content-disposition",
+                        "attachment; filename*=UTF-8''" + PercentCoding.encode(file.name()))
+                : file.rest();
+        visit.api()
+                .forward(visit.api().request("GET", target).passHeader("Range").passHeader("If-Range"));
+    }
+
+    /** Stores a file, or a part of a multipart upload. */
+    public static void put(Visit visit) throws IOException {
+        forwardBody(
+                visit,
+                "PUT",
+                Href.to(
+                        FileAddress.ofKey(visit).s3(),
+                        "uploadId",
+                        visit.param("upload"),
+                        "partNumber",
+                        visit.param("part")));
+    }
+
+    public static void beginOrComplete(Visit visit) throws IOException {
+        String object = FileAddress.ofKey(visit).s3();
+        forwardBody(
+                visit,
+                "POST",
+                visit.param("upload").isEmpty()
+                        ? object + "?uploads"
+                        : Href.to(object, "uploadId", visit.param("upload")));
+    }
+
+    public static void abort(Visit visit) throws IOException {
+        visit.api()
+                .forward(visit.api()
+                        .request(
+                                "DELETE",
+                                Href.to(FileAddress.ofKey(visit).s3(), "uploadId", visit.required("upload"))));
+    }
+
+    private static void forwardBody(Visit visit, String method, String target) throws IOException {
+        visit.api().forward(visit.api().request(method, target).passBody().passHeader("If-None-Match"));
+    }
+}

@@ -1,0 +1,187 @@
+package io.moorage.console.files;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.moorage.api.errors.Problem;
+import io.moorage.api.security.Authorizer.Permission;
+import io.moorage.console.volumes.ListedVolume;
+import io.moorage.console.web.Href;
+import io.moorage.console.web.Outcome;
+import io.moorage.console.web.ShellLine;
+import io.moorage.console.web.Visit;
+import io.moorage.console.web.Words;
+import io.moorage.protocol.PercentCoding;
+import io.moorage.protocol.Reasons;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The earlier states of a volume, and how the one that the address selects differs from the present.
+ *
+ * @param snapshots the newest first
+ * @param difference null if no state is selected, or if there is a problem
+ */
+@NullMarked
+public record TimePage(
+        ListedVolume volume,
+        FileAddress address,
+        List<SnapshotRow> snapshots,
+        @Nullable Differences difference,
+        boolean isFirst,
+        String problem) {
+    private static final String PAGE_SIZE = "100";
+    private static final List<Duration> STEPS = List.of(
+            Duration.ofMinutes(5),
+            Duration.ofMinutes(30),
+            Duration.ofHours(2),
+            Duration.ofHours(12),
+            Duration.ofDays(2),
+            Duration.ofDays(7));
+
+    /** A snapshot. One with a resource is deleted in Kubernetes. */
+    public record SnapshotRow(String name, String createdAt, long entries, long bytes, boolean hasResource) {}
+
+    /** A page of the difference. It may be empty although it is truncated. */
+    public record Differences(List<ChangeRow> items, boolean truncated, String next) {}
+
+    /** A key that was added, changed or removed since. */
+    public record ChangeRow(
+            String key,
+            String change,
+            @Nullable Side from,
+            @Nullable Side to) {}
+
+    /** An entry in one of the two states. */
+    public record Side(long size) {}
+
+    public static void show(Visit visit) throws IOException {
+        if (FilesPage.choosesVolume(visit, "time")) {
+            return;
+        }
+        FileAddress address = readable(visit, FileAddress.of(visit));
+        ListedVolume volume = ListedVolume.get(visit, address.volume());
+        List<SnapshotRow> snapshots =
+                visit.api().items(Href.volume(volume.name()) + "/snapshots", SnapshotRow.class).stream()
+                        .sorted(Comparator.comparing((SnapshotRow row) -> Instant.parse(row.createdAt()))
+                                .reversed())
+                        .toList();
+        Differences difference = null;
+        String problem = "";
+        try {
+            if (!address.isPresent()) {
+                String target = Href.to(
+                        Href.volume(volume.name()) + "/difference",
+                        "from",
+                        address.state(),
+                        "path",
+                        address.path(),
+                        "startAfter",
+                        visit.param("after"),
+                        "limit",
+                        PAGE_SIZE);
+                difference = visit.api().get(target, Differences.class);
+            }
+        } catch (Problem e) {
+            problem = Reasons.of(e);
+        }
+        visit.render(
+                "time",
+                new TimePage(
+                        volume,
+                        address,
+                        snapshots,
+                        difference,
+                        visit.param("after").isEmpty(),
+                        problem));
+    }
+
+    /** Narrows the top of a volume to the user's first grant, if the user may not list all of it. */
+    private static FileAddress readable(Visit visit, FileAddress address) throws IOException {
+        return !address.path().isEmpty() || visit.may(Permission.LIST, address.scope())
+                ? address
+                : FilesPage.granted(visit, address, "").stream()
+                        .map(FilesPage.FileRow::address)
+                        .findFirst()
+                        .orElse(address);
+    }
+
+    /** Returns some moments of the history window, by how long ago they were. */
+    public Map<String, String> moments() {
+        Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        Instant horizon = volume.historySince() == null ? now : Instant.parse(volume.historySince());
+        Map<String, String> moments = new LinkedHashMap<>();
+        STEPS.stream()
+                .filter(step -> now.minus(step).isAfter(horizon))
+                .forEach(step -> moments.put(
+                        Words.span(step.toSeconds()) + " ago", now.minus(step).toString()));
+        return moments;
+    }
+
+    /** Returns the URL of the action that restores a path, and then shows this page again. */
+    public String restoreHref(String path) {
+        return address.href("restore", "from", address.state(), "only", path);
+    }
+
+    public static Outcome createSnapshot(Visit visit) throws IOException {
+        FileAddress address = FileAddress.of(visit);
+        String wanted = visit.param("name").strip();
+        String name = visit.api()
+                .send(
+                        "POST",
+                        Href.volume(address.volume()) + "/snapshots",
+                        wanted.isEmpty() ? Map.of() : Map.of("name", wanted))
+                .path("name")
+                .asText();
+        return Outcome.done(
+                address.withState(name).href("time"),
+                "Snapshot " + name + " is created.",
+                ShellLine.of("moorage snapshot create", address.volume() + "@" + name));
+    }
+
+    public static Outcome deleteSnapshot(Visit visit) throws IOException {
+        FileAddress address = FileAddress.of(visit);
+        String name = visit.required("state");
+        visit.confirm(name);
+        visit.api().send("DELETE", Href.volume(address.volume()) + "/snapshots/" + PercentCoding.encode(name));
+        return Outcome.done(
+                address.withState("").href("time"),
+                "Snapshot " + name + " is deleted.",
+                ShellLine.of("moorage snapshot rm", address.volume() + "@" + name));
+    }
+
+    /** Restores the path {@code only} from the state {@code from}. The other parameters name the page to show next. */
+    public static Outcome restore(Visit visit) throws IOException {
+        FileAddress shown = FileAddress.of(visit);
+        FileAddress source = new FileAddress(shown.volume(), visit.param("only"), visit.required("from"));
+        JsonNode result = visit.api()
+                .send(
+                        "POST",
+                        Href.volume(source.volume()) + "/restore",
+                        Map.of("from", source.state(), "path", source.path()));
+        String command = ShellLine.of("moorage snapshot restore", source.text());
+        if (!result.hasNonNull("undoSnapshot")) {
+            return Outcome.done(shown.href("time"), "Nothing differs, so nothing was restored.", command);
+        }
+        String counts = Stream.of(
+                        Map.entry("added", "brought back"),
+                        Map.entry("changed", "replaced"),
+                        Map.entry("removed", "removed"))
+                .filter(kind -> result.path(kind.getKey()).asLong() > 0)
+                .map(kind -> Words.number(result.path(kind.getKey()).asLong()) + " " + kind.getValue())
+                .collect(Collectors.joining(", "));
+        String text =
+                "Restored " + Words.name(source.name()) + ": " + counts + ". A new snapshot keeps the state before.";
+        return Outcome.done(shown.href("time"), text, command)
+                .withUndo(shown.href(
+                        "restore", "from", result.path("undoSnapshot").asText(), "only", source.path()));
+    }
+}

@@ -1,0 +1,178 @@
+package io.moorage.console.signin;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.moorage.api.console.ConsoleHost;
+import io.moorage.api.errors.Problem;
+import io.moorage.api.http.HttpExchange;
+import io.moorage.api.s3.auth.PolicyRequest;
+import io.moorage.api.security.Authorizer;
+import io.moorage.api.security.Principal;
+import io.moorage.api.security.token.TokenVerifier.Identity;
+import io.moorage.api.users.Users.AccessKey;
+import io.moorage.api.users.Users.Subject;
+import io.moorage.console.web.Visit;
+import io.moorage.protocol.Hashes;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Logins, as encrypted cookies that every API server can read. A cookie names how the user has signed in, not the user's rights. So a login
+ * ends with its origin: when the access key is gone, no StorageUser lists its subjects any more, or the user is suspended. Thread-safe.
+ */
+@NullMarked
+public final class Logins {
+    static final Duration MAX_AGE = Duration.ofHours(12);
+
+    private static final String PURPOSE = "console login";
+
+    /** Browsers keep 4,096 bytes of a cookie. */
+    private static final int MAX_COOKIE_CHARS = 3900;
+
+    /**
+     * How a user has signed in: by an access key, or as subjects of an issuer.
+     *
+     * @param name id of the key, or the user's name at the issuer
+     * @param issuer "" for an access key
+     * @param secretDigest tells the key from a later one that is imported with the same id
+     */
+    public record SignInOrigin(String name, String issuer, String secretDigest, List<Subject> subjects) {
+        static SignInOrigin of(AccessKey key) {
+            return new SignInOrigin(
+                    key.id(), "", HexFormat.of().formatHex(Hashes.sha256(key.secret()), 0, 8), List.of());
+        }
+    }
+
+    /** The content of the cookie. */
+    public record Login(SignInOrigin origin, String csrfToken) {}
+
+    private final ConsoleHost host;
+
+    public Logins(ConsoleHost host) {
+        this.host = host;
+    }
+
+    /** Makes the user of the cookie the sender of the request. Returns false if there is no valid login. */
+    public boolean resume(Visit visit) {
+        Optional<Login> login = login(visit);
+        boolean isValid = login.isPresent() && actAs(visit, login.get().origin(), "console");
+        if (isValid) {
+            visit.setCsrfToken(login.orElseThrow().csrfToken());
+        }
+        return isValid;
+    }
+
+    /** Returns the login in the cookie, without checking its origin. */
+    public Optional<Login> login(Visit visit) {
+        return cookie(visit, "login").flatMap(token -> unseal(PURPOSE, token, Login.class));
+    }
+
+    /**
+     * Makes a user the sender of the request, with the user's present rights.
+     *
+     * @param way begins the credential in the audit log
+     * @return false if the user can no longer sign in that way
+     */
+    public boolean actAs(Visit visit, SignInOrigin origin, String way) {
+        Optional<Principal> found =
+                principal(origin).map(user -> new Principal(user.name(), way + ", " + user.credential(), user.users()));
+        HttpExchange exchange = visit.exchange();
+        found.ifPresent(user -> exchange.setAuthorizerOfPage(
+                new Authorizer(user, () -> PolicyRequest.conditions(exchange, user), host.policies())));
+        return found.isPresent();
+    }
+
+    private Optional<Principal> principal(SignInOrigin origin) {
+        if (origin.issuer().isEmpty()) {
+            return host.authenticator()
+                    .findActive(origin.name())
+                    .filter(key -> SignInOrigin.of(key).equals(origin))
+                    .map(key -> Principal.ofKey(key.user(), key.id()));
+        }
+        if (host.tokens().issuers().stream().noneMatch(issuer -> issuer.url().equals(origin.issuer()))) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(host.authenticator()
+                    .principalOf(new Identity(origin.name(), origin.issuer(), origin.subjects(), Instant.MAX)));
+        } catch (Problem e) {
+            return Optional.empty();
+        }
+    }
+
+    void begin(Visit visit, SignInOrigin origin, Duration lifetime) {
+        if (!actAs(visit, origin, "console")) {
+            throw new Problem(
+                    401,
+                    "unauthenticated",
+                    "the user is suspended, or its access key has changed; sign in with another one");
+        }
+        setCookie(
+                visit,
+                "login",
+                seal(PURPOSE, new Login(origin, UUID.randomUUID().toString()), lifetime),
+                lifetime);
+    }
+
+    void end(Visit visit) {
+        setCookie(visit, "login", "", Duration.ZERO);
+    }
+
+    /** Encrypts a record for a browser to carry. */
+    public String seal(String purpose, Object value, Duration lifetime) {
+        if (!host.sessions().canIssue()) {
+            throw new Problem(
+                    503,
+                    "unavailable",
+                    "this server has no key for logins; set sessions.keys-file in its configuration");
+        }
+        return host.sessions()
+                .seal(
+                        purpose,
+                        HttpExchange.JSON.valueToTree(value).toString(),
+                        Instant.now().plus(lifetime));
+    }
+
+    /** Returns empty if the token has expired, or was not sealed for this purpose. */
+    public <T> Optional<T> unseal(String purpose, String token, Class<T> type) {
+        try {
+            Optional<String> json = host.sessions().unseal(purpose, token);
+            return json.isEmpty() ? Optional.empty() : Optional.of(HttpExchange.JSON.readValue(json.get(), type));
+        } catch (JsonProcessingException e) {
+            // Another release has sealed it.
+            return Optional.empty();
+        }
+    }
+
+    static Optional<String> cookie(Visit visit, String name) {
+        return Optional.ofNullable(visit.exchange().context().cookie(cookieName(visit, name)));
+    }
+
+    /** Without a Path, a cookie belongs to the directory of the URL that the browser has asked for (RFC 6265, section 5.1.4), also behind a proxy. */
+    static void setCookie(Visit visit, String name, String value, Duration lifetime) {
+        if (value.length() > MAX_COOKIE_CHARS) {
+            throw Problem.invalid(
+                    "the login does not fit into a cookie; list fewer of the user's groups in StorageUsers");
+        }
+        HttpExchange exchange = visit.exchange();
+        boolean isSecure = exchange.client().isSecure()
+                || exchange.header("Origin").startsWith("https:")
+                || exchange.header("X-Forwarded-Proto").equals("https");
+        exchange.context()
+                .res()
+                .addHeader(
+                        "Set-Cookie",
+                        cookieName(visit, name) + "=" + value + "; Max-Age=" + lifetime.toSeconds()
+                                + "; HttpOnly; SameSite=Lax" + (isSecure ? "; Secure" : ""));
+    }
+
+    /** Browsers share cookies between the ports of a host, on which different local clusters may listen. */
+    private static String cookieName(Visit visit, String name) {
+        String host = visit.exchange().header("Host");
+        return "moorage-" + name + (host.matches(".*:\\d{1,5}") ? "-" + host.substring(host.lastIndexOf(':') + 1) : "");
+    }
+}

@@ -1,0 +1,191 @@
+package io.moorage.console.volumes;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.moorage.api.cluster.ResourceAccess.Protection;
+import io.moorage.api.cluster.ResourceAccess.VolumeResource;
+import io.moorage.api.errors.Problem;
+import io.moorage.api.http.HttpExchange;
+import io.moorage.console.web.Href;
+import io.moorage.console.web.Outcome;
+import io.moorage.console.web.ShellLine;
+import io.moorage.console.web.Visit;
+import io.moorage.console.web.Words;
+import io.moorage.crds.Moorage;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.config.Documents;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** The four tabs of a volume: summary, settings, policy and manifest. */
+@NullMarked
+public final class VolumePage {
+    private static final YAMLMapper YAML = YAMLMapper.builder()
+            .disable(YAMLGenerator.Feature.WRITE_DOC_START_MARKER)
+            .enable(YAMLGenerator.Feature.MINIMIZE_QUOTES, YAMLGenerator.Feature.ALWAYS_QUOTE_NUMBERS_AS_STRINGS)
+            .build();
+
+    /** The protection is null if the user may not see it here. */
+    public record Summary(ListedVolume volume, @Nullable Protection protection) {}
+
+    /** The JSON has the values of the {@link VolumeSetting}s. */
+    public record Settings(ListedVolume volume, JsonNode json) {}
+
+    /** A document to edit. Only a manifest has a generation. */
+    public record Editor(ListedVolume volume, String text, long generation) {}
+
+    private VolumePage() {}
+
+    public static void summary(Visit visit) throws IOException {
+        String name = visit.required("volume");
+        ListedVolume volume = ListedVolume.get(visit, name);
+        boolean seesProtection = visit.manages(name) || visit.offers("GET /storage/health");
+        visit.render(
+                "volume",
+                new Summary(
+                        volume,
+                        seesProtection ? visit.api().get(Href.volume(name) + "/protection", Protection.class) : null));
+    }
+
+    public static void settings(Visit visit) throws IOException {
+        String name = visit.required("volume");
+        visit.render(
+                "settings",
+                new Settings(ListedVolume.get(visit, name), visit.api().get(Href.volume(name), JsonNode.class)));
+    }
+
+    public static Outcome saveSettings(Visit visit) throws IOException {
+        String name = visit.required("volume");
+        VolumeSetting.Changes changes = VolumeSetting.changes(visit.fields());
+        if (changes.body().isEmpty()) {
+            throw Problem.invalid("no setting was changed");
+        }
+        String reason = visit.api()
+                .send("PATCH", Href.volume(name), changes.body())
+                .at("/status/reason")
+                .asText();
+        return Outcome.done(
+                Href.to("settings", "volume", name),
+                "The settings are saved. " + Words.sentence(reason),
+                ShellLine.of(ShellLine.of("moorage volume set", name), changes.options()));
+    }
+
+    public static Outcome setVersioning(Visit visit) throws IOException {
+        String name = visit.required("volume");
+        String status = visit.param("status").equals("Enabled") ? "Enabled" : "Suspended";
+        String document = "<VersioningConfiguration><Status>" + status + "</Status></VersioningConfiguration>";
+        visit.api()
+                .call(visit.api()
+                        .request("PUT", Href.bucket(name) + "?versioning")
+                        .body(document.getBytes(StandardCharsets.UTF_8)));
+        return Outcome.done(
+                Href.to("settings", "volume", name),
+                "Versioning is " + status.toLowerCase(Locale.ROOT) + ".",
+                patchCommand(name, Map.of("versioning", status)));
+    }
+
+    public static Outcome encrypt(Visit visit) throws IOException {
+        String name = visit.required("volume");
+        String secret = visit.required("keySecret").strip();
+        visit.api().send("PATCH", Href.volume(name) + "?wait=1s", Map.of("encryption", Map.of("keySecret", secret)));
+        return Outcome.done(
+                Href.to("volume", "volume", name),
+                "The volume gets the key in Secret " + secret + ". Keep a copy of it: without it, the data is lost.",
+                patchCommand(name, Map.of("encryption", Map.of("keySecretRef", Map.of("name", secret)))));
+    }
+
+    private static String patchCommand(String name, Map<String, Object> spec) {
+        return ShellLine.of(
+                "kubectl patch volume",
+                name,
+                "--type",
+                "merge",
+                "--patch",
+                HttpExchange.JSON.valueToTree(Map.of("spec", spec)).toString());
+    }
+
+    public static void policy(Visit visit) throws IOException {
+        ListedVolume volume = ListedVolume.get(visit, visit.required("volume"));
+        String text;
+        try {
+            text = new String(
+                    visit.api()
+                            .call(visit.api().request("GET", Href.bucket(volume.name()) + "?policy"))
+                            .body(),
+                    StandardCharsets.UTF_8);
+        } catch (Problem e) {
+            if (e.status() != 404) {
+                throw e;
+            }
+            text = "";
+        }
+        visit.render("policy", new Editor(volume, text, 0));
+    }
+
+    public static Outcome savePolicy(Visit visit) throws IOException {
+        String name = visit.required("volume");
+        String policy = visit.param("text").strip().replace("\r\n", "\n");
+        String next = Href.to("policy", "volume", name);
+        visit.api()
+                .call(visit.api()
+                        .request(policy.isEmpty() ? "DELETE" : "PUT", Href.bucket(name) + "?policy")
+                        .body(policy.getBytes(StandardCharsets.UTF_8)));
+        return policy.isEmpty()
+                ? Outcome.done(
+                        next,
+                        "The volume has no policy.",
+                        ShellLine.of("aws s3api delete-bucket-policy --bucket", name))
+                : Outcome.done(
+                        next,
+                        "The policy is saved.",
+                        ShellLine.of("aws s3api put-bucket-policy --bucket", name, "--policy", "file://policy.json"));
+    }
+
+    public static void manifest(Visit visit) throws IOException {
+        String name = visit.required("volume");
+        VolumeResource resource = visit.api().get(Href.volume(name) + "/resource", VolumeResource.class);
+        visit.render(
+                "manifest",
+                new Editor(
+                        ListedVolume.get(visit, name),
+                        YAML.writeValueAsString(resource.spec()),
+                        resource.generation()));
+    }
+
+    public static Outcome saveManifest(Visit visit) throws IOException {
+        String name = visit.required("volume");
+        JsonNode spec;
+        try {
+            spec = Documents.readYaml(visit.required("text"), "the spec");
+        } catch (Documents.InvalidException e) {
+            throw Problem.invalid(Reasons.of(e));
+        }
+        if (!spec.isObject()) {
+            throw Problem.invalid("the spec must be a mapping of fields, such as 'replicas: 3'");
+        }
+        JsonNode saved = visit.api()
+                .send(
+                        "PUT",
+                        Href.volume(name) + "/resource",
+                        Map.of("generation", visit.required("generation"), "spec", spec));
+        return Outcome.done(
+                Href.to("manifest", "volume", name),
+                "The spec is saved. The operator carries it out.",
+                applyCommand("Volume", saved.path("namespace").asText(), name, saved.path("spec")));
+    }
+
+    /** Returns the command that applies a resource. */
+    public static String applyCommand(String kind, String namespace, String name, JsonNode spec) throws IOException {
+        ObjectNode manifest = YAML.createObjectNode()
+                .put("apiVersion", Moorage.GROUP + "/" + Moorage.VERSION)
+                .put("kind", kind);
+        manifest.putObject("metadata").put("name", name).put("namespace", namespace);
+        return "kubectl apply --filename - <<'YAML'\n" + YAML.writeValueAsString(manifest.set("spec", spec)) + "YAML";
+    }
+}

@@ -1,0 +1,121 @@
+package io.moorage.console.web;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.javalin.http.HttpStatus;
+import io.moorage.api.errors.Problem;
+import io.moorage.api.http.CapturedResponse;
+import io.moorage.api.http.HttpExchange;
+import io.moorage.api.http.InternalRequest;
+import io.moorage.api.security.Principal;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import javax.xml.parsers.DocumentBuilderFactory;
+import javax.xml.parsers.ParserConfigurationException;
+import org.jspecify.annotations.NullMarked;
+import org.w3c.dom.Element;
+import org.w3c.dom.Node;
+import org.xml.sax.InputSource;
+import org.xml.sax.SAXException;
+
+/** Calls the REST and S3 APIs of this server as one user. Their errors become {@link Problem}s. Not thread-safe. */
+@NullMarked
+public final class ApiCalls {
+    private static final ObjectMapper JSON =
+            new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+    private final HttpExchange exchange;
+    private final Principal sender;
+
+    public ApiCalls(HttpExchange exchange, Principal sender) {
+        this.exchange = exchange;
+        this.sender = sender;
+    }
+
+    public <T> T get(String target, Class<T> type) throws IOException {
+        return JSON.readValue(call(request("GET", target)).body(), type);
+    }
+
+    /** Gets the field {@code items} of a list. */
+    public <T> List<T> items(String target, Class<T> type) throws IOException {
+        return JSON.readerForListOf(type).readValue(get(target, JsonNode.class).path("items"));
+    }
+
+    /** Sends a request without a body. */
+    public JsonNode send(String method, String target) throws IOException {
+        return JSON.readTree(call(request(method, target)).body());
+    }
+
+    /** Sends a request whose body is JSON. */
+    public JsonNode send(String method, String target, Object body) throws IOException {
+        return JSON.readTree(call(request(method, target)
+                        .header("Content-Type", "application/json")
+                        .body(JSON.writeValueAsBytes(body)))
+                .body());
+    }
+
+    public InternalRequest request(String method, String target) {
+        return new InternalRequest(exchange, sender, method, target);
+    }
+
+    public CapturedResponse call(InternalRequest request) throws IOException {
+        return checked(request.capture(exchange));
+    }
+
+    /** Like {@link #call}, but returns empty if the thing does not exist or the user may not see it. */
+    public Optional<CapturedResponse> find(InternalRequest request) throws IOException {
+        CapturedResponse response = request.capture(exchange);
+        return response.getStatus() == 403 || response.getStatus() == 404
+                ? Optional.empty()
+                : Optional.of(checked(response));
+    }
+
+    /** Streams the response to the browser, also if it is an error. */
+    public void forward(InternalRequest request) throws IOException {
+        request.forward(exchange);
+    }
+
+    private static CapturedResponse checked(CapturedResponse response) throws IOException {
+        int status = response.getStatus();
+        if (status < 400) {
+            return response;
+        }
+        if (Objects.requireNonNullElse(response.getContentType(), "").contains("json")) {
+            JsonNode problem = JSON.readTree(response.body());
+            throw new Problem(
+                    status,
+                    problem.path("type").asText().replaceFirst(".*/", ""),
+                    problem.path("detail").asText());
+        }
+        // S3 answers HEAD without a document.
+        String message = response.body().length == 0
+                ? HttpStatus.forStatus(status).getMessage()
+                : text(xml(response), "Message");
+        throw new Problem(status, "s3-error", message);
+    }
+
+    /** Returns the root of a document of the S3 API. */
+    public static Element xml(CapturedResponse response) throws IOException {
+        // S3 writes control characters as references, which XML 1.0 does not allow.
+        String document = new String(response.body(), StandardCharsets.UTF_8).replaceAll("&#x\\p{XDigit}+;", "?");
+        try {
+            return DocumentBuilderFactory.newDefaultInstance()
+                    .newDocumentBuilder()
+                    .parse(new InputSource(new StringReader(document)))
+                    .getDocumentElement();
+        } catch (ParserConfigurationException | SAXException e) {
+            throw new IllegalStateException("this server has written the document", e);
+        }
+    }
+
+    /** Returns the text of the first element with a name; "" if there is none. */
+    public static String text(Element parent, String name) {
+        Node found = parent.getElementsByTagName(name).item(0);
+        return found == null ? "" : found.getTextContent();
+    }
+}

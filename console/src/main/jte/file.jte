@@ -1,0 +1,105 @@
+@import io.moorage.console.files.FileAddress
+@import io.moorage.console.files.FileFacts
+@import io.moorage.console.files.FilePage
+@import io.moorage.console.web.Visit
+@import io.moorage.console.web.Words
+@param Visit visit
+@param FilePage page
+!{FileAddress file = page.file();}
+!{FileFacts facts = page.facts();}
+!{boolean writes = file.isWritableFor(visit);}
+!{var preview = page.preview();}
+@template.layouts.page(visit = visit, title = file.name(), section = "Files", volume = file.volume(), content = @`
+  <div class="head">
+    <div>@template.parts.crumbs(file, "Files", "files")</div>
+    <div class="actions">
+      @if(file.isPresent())<a class="button" href="${file.href("time")}">@template.parts.icon("time")Earlier states</a>@endif
+      @if(facts != null)
+        @if(writes)
+          @template.parts.opener("rename", "Rename", "pen")
+          @template.parts.opener("delete", "Delete", "trash")
+        @endif
+        @if(file.isPresent())@template.parts.opener("share", "Share", "link")@endif
+        <a class="button primary" href="${file.href("download")}" download="${file.name()}">@template.parts.icon("download")Download</a>
+      @endif
+    </div>
+  </div>
+  @template.parts.pastBanner(file)
+  <div class="split">
+    <div class="stack">
+      @if(preview.kind() == FilePage.PreviewKind.PICTURE)
+        <div class="card picture"><img src="${file.href("download")}" alt="Preview of ${Words.name(file.name())}"></div>
+      @elseif(preview.kind() == FilePage.PreviewKind.NONE)
+        <div class="card">@template.parts.empty("file", "No preview", content = @`${preview.text()}`)</div>
+      @else
+        !{boolean isEditable = preview.kind() == FilePage.PreviewKind.EDITABLE;}
+        <form class="card" hx-post="${file.href("file-text", "version", facts.version(), "crlf", preview.text().contains("\r\n") ? "true" : "")}" method="post" autocomplete="off">
+          <%-- Browsers drop the first line break of a textarea. --%>
+          <textarea id="content" name="text" rows="20" aria-label="Content" spellcheck="false" readonly="${!isEditable}">${"\n" + preview.text()}</textarea>
+          @if(isEditable)
+            <footer><p class="muted">Nothing is saved if the file has changed meanwhile.</p><button class="primary">Save text</button></footer>
+          @elseif(preview.kind() == FilePage.PreviewKind.START_OF_TEXT)
+            <footer><p class="muted">These are the first 64 KiB.</p></footer>
+          @endif
+        </form>
+      @endif
+      @if(!page.versions().isEmpty())
+        <section class="card">
+          <h2>Latest versions</h2>
+          <table class="flush">
+            <thead><tr><th>Written</th><th class="number">Size</th><th><span class="unseen">Actions</span></th></tr></thead>
+            <tbody>
+              @for(var version : page.versions())
+                <tr>
+                  <td class="grow" title="Version ${version.id()}">@template.parts.clock(version.modifiedAt()) @if(version.isDeletion())@template.parts.pill("removed")@elseif(version.isLatest())@template.parts.pill("current")@endif</td>
+                  <td class="number">${version.isDeletion() ? "" : Words.bytes(version.size())}</td>
+                  <td>
+                    <div class="actions">
+                      @if(!version.isDeletion())
+                        @if(writes && !version.isLatest())<button type="button" hx-post="${file.href("file-version", "version", version.id())}">Restore</button>@endif
+                        <a class="button" href="${file.href("download", "version", version.id())}" download="${file.name()}">Download</a>
+                      @endif
+                    </div>
+                  </td>
+                </tr>
+              @endfor
+            </tbody>
+          </table>
+        </section>
+      @endif
+    </div>
+    @if(facts != null)
+      <div class="stack">
+        <section class="card">
+          <h2>Details</h2>
+          <dl class="facts">
+            <dt>Size</dt><dd title="${Words.count(facts.size(), "byte")}">${Words.bytes(facts.size())}${facts.coldBytes() > 0 ? ", " + Words.bytes(facts.coldBytes()) + " in a cold store" : ""}</dd>
+            <dt>Modified</dt><dd>@template.parts.clock(facts.modifiedAt())</dd>
+            <dt>Version</dt><dd>${facts.version()}</dd>
+            <dt>Address</dt><dd><bdi class="name code">${Words.name(file.text())}</bdi></dd>
+          </dl>
+        </section>
+        <form class="card" hx-post="${file.href("file-metadata", "version", facts.version())}" method="post" autocomplete="off">
+          <h2>Metadata</h2>
+          <label>Content type<input name="type" value="${facts.type()}" required spellcheck="false" readonly="${!writes}"></label>
+          @if(writes || !facts.metadata().isEmpty())@template.parts.pairs(facts.metadata(), "metadata", writes)@endif
+          @if(writes)<footer><button>Save metadata</button></footer>@endif
+        </form>
+        @if(page.tags() != null && (writes || !page.tags().isEmpty()))
+          <form class="card" hx-post="${file.href("file-tags")}" method="post" autocomplete="off">
+            <h2>Tags</h2>
+            @template.parts.pairs(page.tags(), "tag", writes)
+            @if(writes)<footer><button>Save tags</button></footer>@endif
+          </form>
+        @endif
+      </div>
+    @endif
+  </div>
+  @if(facts != null && file.isPresent())
+    @template.parts.dialog(id = "share", title = "Share by link", action = file.href("share"), submit = "Create link", content = @`
+      <p>Anyone with the link can download this file until it expires, or until you lose your access.</p>
+      <label>Expires after<select name="seconds"><option value="3600">1 hour</option><option value="86400" selected>1 day</option><option value="604800">7 days</option></select></label>
+    `)
+    @if(writes)@template.parts.changeDialogs(file, page.volume())@endif
+  @endif
+`)

@@ -1,0 +1,77 @@
+@import io.moorage.console.cluster.Finding
+@import io.moorage.console.cluster.OverviewPage
+@import io.moorage.console.web.Visit
+@import io.moorage.console.web.Words
+@param Visit visit
+@param OverviewPage page
+!{var findings = page.findings();}
+!{String tone = findings.isEmpty() ? "good" : findings.get(0).isOutage() ? "bad" : "warn";}
+!{var cluster = page.cluster();}
+!{var growth = page.traffic().growth();}
+@template.layouts.page(visit = visit, title = "Overview", section = "Overview", content = @`
+  <div id="live" class="stack" data-live="./">
+    <section class="card verdict ${tone}">
+      <div class="line">
+        @template.parts.icon(findings.isEmpty() ? "check" : "alert")
+        <div>
+          <h1>${findings.isEmpty() ? "All is well" : tone.equals("bad") ? "Some requests fail" : "Working, but needs attention"}</h1>
+          <p class="muted">
+            Cluster ${cluster.name()}@if(findings.isEmpty()) serves reads and writes, and every replica is up to date.@else in namespace ${cluster.namespace()}.@endif
+            @if(!page.health().rebalancing().isEmpty())${Words.sentence(page.health().rebalancing())}@endif
+          </p>
+        </div>
+      </div>
+      @for(Finding finding : findings)
+        <div class="finding">
+          <div><strong>${Words.sentence(finding.what())}</strong><p class="muted">${finding.remedy()}</p></div>
+          <a class="button" href="${finding.runbook()}" rel="noreferrer" target="_blank">Runbook</a>
+        </div>
+      @endfor
+    </section>
+
+    <dl class="tiles">
+      <div><dt>Stored</dt><dd>${Words.bytes(page.storedBytes())}<small>${Words.count(page.entries(), "entry")} in ${Words.count(page.health().volumes().size(), "volume")}</small></dd></div>
+      <div><dt>Disks</dt><dd>${Words.percent(cluster.usedBytes(), cluster.capacityBytes())}% used<small>${Words.bytes(cluster.capacityBytes() - cluster.usedBytes())} free of ${Words.bytes(cluster.capacityBytes())}</small></dd></div>
+      <div>
+        <dt>Until full</dt>
+        <dd>${page.untilFull()}<small>
+          ${growth == null ? "A forecast needs ten minutes" : "At the rate of the last " + Words.ago(growth.since()).replace(" ago", "")}
+        </small></dd>
+      </div>
+      <div><dt>Storage nodes</dt><dd>${page.readyNodes()} of ${page.health().nodes().size()}<small>are ready</small></dd></div>
+    </dl>
+
+    <div id="minutes" data-minutes="${page.minutesJson()}" hidden></div>
+    <div id="plots" class="grid" hx-preserve>
+      <section class="card"><h2>Throughput</h2><div class="plot" data-plot="throughput"></div></section>
+      <section class="card"><h2>Latency</h2><div class="plot" data-plot="latency"></div></section>
+      <section class="card"><h2>Requests and errors</h2><div class="plot" data-plot="requests"></div></section>
+      <section class="card"><h2>Disk space</h2><div class="plot" data-plot="space"></div></section>
+    </div>
+    @if(!page.traffic().problem().isEmpty())<p class="muted">The plots may lack other API servers: ${page.traffic().problem()}</p>@endif
+
+    <div class="grid">
+      @template.parts.busiest("Busiest volumes", page.traffic().volumes())
+      @template.parts.busiest("Busiest users", page.traffic().users())
+    </div>
+
+    <section class="card">
+      <h2>Jobs</h2>
+      @for(var job : page.jobs().subList(0, Math.min(20, page.jobs().size())))
+        <div class="job">
+          <div>
+            <strong>${job.id()}</strong> @template.parts.pill(job.state())
+            <p class="muted">${Words.sentence(job.what())} ${job.lastError() != null ? Words.sentence(job.lastError()) : job.waitsFor() != null ? "Waits for " + job.waitsFor() : ""}</p>
+          </div>
+          <div>
+            @if(job.leftBytes() != null)<progress max="100" value="${Words.percent(job.doneBytes(), job.doneBytes() + job.leftBytes())}" aria-label="Progress of ${job.id()}"></progress>@endif
+            <small>${Words.bytes(job.doneBytes())}${job.leftBytes() == null ? "" : " of " + Words.bytes(job.doneBytes() + job.leftBytes())}${job.secondsLeft() == null ? "" : ", " + Words.span(job.secondsLeft()) + " left"}</small>
+          </div>
+        </div>
+      @else
+        <p class="muted">${page.jobsProblem().isEmpty() ? "Nothing is running. Backups, restores and moves of data appear here." : Words.sentence(page.jobsProblem())}</p>
+      @endfor
+      @if(page.jobs().size() > 20)<p class="muted"><code>moorage jobs</code> lists ${page.jobs().size() - 20} more.</p>@endif
+    </section>
+  </div>
+`)

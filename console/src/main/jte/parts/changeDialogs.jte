@@ -1,0 +1,8 @@
+@import io.moorage.console.files.FileAddress
+@import io.moorage.console.volumes.ListedVolume
+@param FileAddress address
+@param ListedVolume volume
+@template.parts.dialog(id = "rename", title = "Rename or move", action = address.href("rename"), submit = "Rename", content = @`
+  <label>New path in ${volume.name()}<input name="to" required value="${address.path()}" spellcheck="false"></label>
+`)
+@template.parts.deleteDialog("delete", address.isDirectory() ? "folder with all its files" : "file", address.name(), address.href("delete"), volume.afterDeletion())

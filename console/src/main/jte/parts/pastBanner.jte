@@ -1,0 +1,10 @@
+@import io.moorage.console.files.FileAddress
+@param FileAddress address
+@if(!address.isPresent())
+  <div class="banner past">
+    @template.parts.icon("time")
+    <p>You are looking at <strong>@template.parts.state(address)</strong>, which is read-only.</p>
+    <a class="button" href="${address.href("time")}">Compare and restore</a>
+    <a class="button" href="${address.withState("").page()}">Back to the present</a>
+  </div>
+@endif

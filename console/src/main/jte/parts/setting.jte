@@ -1,0 +1,16 @@
+@import io.moorage.console.volumes.VolumeSetting
+@param VolumeSetting setting
+@param String value
+<input type="hidden" name="was${setting.pointer()}" value="${value}">
+@if(setting.kind() == VolumeSetting.Kind.SWITCH)
+  <label class="switch"><input type="checkbox" name="${setting.pointer()}" checked="${!value.isEmpty()}"><span>${setting.label()}<small>${setting.hint()}</small></span></label>
+@else
+  <label>${setting.label()}
+    @if(setting.kind() == VolumeSetting.Kind.CHOICE)
+      <select name="${setting.pointer()}">@template.parts.options(setting.choices(), value)</select>
+    @else
+      <input name="${setting.pointer()}" value="${value}" placeholder="None" spellcheck="false">
+    @endif
+    <small>${setting.hint()}</small>
+  </label>
+@endif

@@ -1,0 +1,52 @@
+@import io.moorage.console.cluster.UsersPage
+@import io.moorage.console.web.Href
+@import io.moorage.console.web.Visit
+@import java.util.List
+@param Visit visit
+@param UsersPage.UserForm page
+!{var user = page.user();}
+@template.layouts.page(visit = visit, title = user.name(), section = "Users", content = @`
+  <div class="head">
+    <div>
+      <nav class="crumbs" aria-label="Path"><a href="users">Users</a></nav>
+      <h1>${user.name()} @template.parts.pill(user.suspended() ? "Suspended" : "Active")</h1>
+    </div>
+    <div class="actions">@template.parts.opener("delete", "Delete", "trash")</div>
+  </div>
+  @template.parts.userNotes(page.isManaged(), page.volumes())
+  <div class="split">
+    <form class="card" hx-post="${Href.to("user", "user", user.name())}" method="post" autocomplete="off">
+      <h2>Rights</h2>
+      @template.parts.rights(user.clusterRole(), user.grants())
+      <fieldset class="rows">
+        <legend>Tokens that sign in as this user</legend>
+        @for(var subject : user.subjects().isEmpty() ? List.of(new UsersPage.SubjectRow("User", "")) : user.subjects())
+          <div class="row">
+            <select name="kind" aria-label="Kind of the subject">@template.parts.options(List.of("User", "Group", "ServiceAccount"), subject.kind())</select>
+            <input name="subject" value="${subject.name()}" placeholder="Name at the issuer" aria-label="Name of the subject" spellcheck="false">
+            @template.parts.removeRow()
+          </div>
+        @endfor
+        <button type="button" class="link" data-add-row>Add subject</button>
+      </fieldset>
+      <div class="fields">
+        <label>Requests per second<input name="requestsPerSecond" value="${user.rateLimits().requestsPerSecond() == 0 ? "" : Long.toString(user.rateLimits().requestsPerSecond())}" placeholder="No limit"></label>
+        <label>Bytes per second<input name="bytesPerSecond" value="${user.rateLimits().bytesPerSecond() == 0 ? "" : Long.toString(user.rateLimits().bytesPerSecond())}" placeholder="No limit"></label>
+      </div>
+      <label class="switch"><input type="checkbox" name="suspended" checked="${user.suspended()}"><span>Suspended<small>All requests of the user are refused. The key is kept.</small></span></label>
+      <footer><button class="primary">${page.isManaged() ? "Save user" : "Show the command"}</button></footer>
+    </form>
+    <section class="card">
+      <h2>Access key</h2>
+      <dl class="facts">
+        <dt>Key</dt><dd class="code">${user.accessKeyId()}</dd>
+        <dt>User since</dt><dd>@template.parts.clock(user.createdAt())</dd>
+      </dl>
+      <footer>@template.parts.opener("rotate", "Replace the key", "key")</footer>
+    </section>
+  </div>
+  @template.parts.dialog(id = "rotate", title = "Replace the access key", action = Href.to("user-key", "user", user.name()), submit = page.isManaged() ? "Replace" : "Show the command", content = @`
+    <p>The former key works for the user's grace period, by default 24 hours. Logins and shared links that were made with it end then.</p>
+  `)
+  @template.parts.deleteDialog("delete", "user", user.name(), Href.to("user-delete", "user", user.name()), "Its key, its logins and its shared links stop working within seconds. Its files stay.")
+`)

@@ -1,0 +1,103 @@
+@import io.moorage.console.volumes.VolumePage
+@import io.moorage.console.web.Href
+@import io.moorage.console.web.Visit
+@import io.moorage.console.web.Words
+@param Visit visit
+@param VolumePage.Summary page
+!{var volume = page.volume();}
+!{var usage = volume.usage();}
+!{var protection = page.protection();}
+@template.layouts.volumeTab(visit, volume, "volume", content = @`
+  <div id="live" class="stack" data-live="${Href.to("volume", "volume", volume.name())}">
+    @if(!volume.status().reason().isEmpty())
+      <div class="banner warn">@template.parts.icon("alert")<p>${Words.sentence(volume.status().reason())}</p></div>
+    @endif
+    <dl class="tiles">
+      <div><dt>Size</dt><dd>${Words.bytes(usage.bytes())}<small>${volume.quota().bytes() > 0 ? Words.percent(usage.bytes(), volume.quota().bytes()) + "% of its quota of " + Words.bytes(volume.quota().bytes()) : "No quota"}</small></dd></div>
+      <div><dt>Entries</dt><dd>${Words.number(usage.entries())}<small>${volume.quota().entries() > 0 ? "of at most " + Words.number(volume.quota().entries()) : "Files, objects and keys"}</small></dd></div>
+      <div><dt>On each replica</dt><dd>${Words.bytes(usage.storedBytes())}<small>${usage.coldBytes() > 0 ? "and " + Words.bytes(usage.coldBytes()) + " in a cold store" : usage.borrowedBytes() > 0 ? "and " + Words.bytes(usage.borrowedBytes()) + " shared with its source" : "With snapshots and history"}</small></dd></div>
+      <div><dt>Saved</dt><dd>${Words.percent(usage.savedBytes(), usage.bytes())}%<small>${volume.compression().equals("none") ? volume.deduplication() ? Words.bytes(usage.savedBytes()) + " by deduplication" : "Compression is off" : Words.bytes(usage.savedBytes()) + " by " + volume.compression() + (volume.deduplication() ? " and deduplication" : "")}</small></dd></div>
+    </dl>
+    <div class="grid">
+      @if(protection != null)
+        <section class="card">
+          <h2>Backups</h2>
+          @if(!protection.backupsProblem().isEmpty())
+            <p class="muted">${Words.sentence(protection.backupsProblem())}</p>
+          @elseif(protection.backups().isEmpty() && protection.schedules().isEmpty())
+            <p class="muted">No Backup or ScheduledBackup names this volume. Replicas survive a lost disk, but only a backup survives a lost cluster.</p>
+            <pre>moorage backup create ${volume.name()} --to s3://BUCKET/PREFIX</pre>
+          @else
+            <dl class="facts">
+              <dt>Last good one</dt>
+              <dd>@if(protection.lastGoodBackup() == null || protection.lastGoodBackup().completedAt() == null)<span class="pill warn">None yet</span>@else @template.parts.ago(protection.lastGoodBackup().completedAt()), in ${protection.lastGoodBackup().repository()}@endif</dd>
+              @for(var schedule : protection.schedules())
+                <dt>Schedule</dt>
+                <dd><code>${schedule.schedule()}</code> @if(schedule.suspended())@template.parts.pill("suspended")@elseif(schedule.nextAt() != null)next @template.parts.ago(schedule.nextAt())@endif</dd>
+              @endfor
+            </dl>
+            @if(!protection.backups().isEmpty())
+              <table class="flush">
+                <thead><tr><th>Backup</th><th>State</th><th class="number">Size</th></tr></thead>
+                <tbody>
+                  @for(var backup : protection.backups())
+                    <tr>
+                      <td class="grow">${backup.name()}@if(!backup.complete())<small>${backup.message()}</small>@endif</td>
+                      <td>@template.parts.pill(!backup.complete() ? backup.reason() : backup.unreadableFiles() > 0 ? "Lacks files" : "Done")</td>
+                      <td class="number">${Words.bytes(backup.bytes())}</td>
+                    </tr>
+                  @endfor
+                </tbody>
+              </table>
+            @endif
+          @endif
+        </section>
+        <section class="card">
+          <h2>Second site</h2>
+          !{var site = protection.secondSite();}
+          @if(site == null)
+            <p class="muted">This volume is not replicated to another cluster or object store. <code>spec.replicateTo</code> of its manifest names one.</p>
+          @else
+            <dl class="facts">
+              <dt>Site</dt><dd>${site.site()}</dd>
+              <dt>This side</dt><dd>@template.parts.pill(site.role())</dd>
+              @if(site.lagSeconds() != null)<dt>Lag</dt><dd>${site.lagSeconds() == 0 ? "None" : Words.span(site.lagSeconds()) + (site.lagBytes() == null ? "" : ", " + Words.bytes(site.lagBytes()))}</dd>@endif
+              <dt>Checkpoint</dt><dd>@if(site.checkpointAt() == null)The first copy is not complete@else @template.parts.ago(site.checkpointAt())@endif</dd>
+              @if(!site.problem().isEmpty())<dt>Problem</dt><dd>${Words.sentence(site.problem())}</dd>@endif
+            </dl>
+          @endif
+        </section>
+      @endif
+      <section class="card">
+        <h2>Replicas</h2>
+        <table class="flush">
+          <thead><tr><th>Node</th><th>Role</th><th>State</th><th class="number">Lag</th></tr></thead>
+          <tbody>
+            @for(var replica : volume.status().replicas())
+              <tr><td>${replica.node()}</td><td>${replica.role()}</td><td>@template.parts.pill(replica.state())</td><td class="number">${replica.lag() < 0 ? "–" : Words.number(replica.lag())}</td></tr>
+            @endfor
+          </tbody>
+        </table>
+      </section>
+      <section class="card">
+        <h2>Details</h2>
+        <dl class="facts">
+          @if(volume.createdAt() != null)<dt>Created</dt><dd>@template.parts.clock(volume.createdAt())</dd>@endif
+          <dt>History window</dt><dd>${volume.historyWindowSeconds() > 0 ? Words.span(volume.historyWindowSeconds()) : "None"}</dd>
+          <dt>Versioning</dt><dd>${volume.versioning()}</dd>
+          <dt>Consistency</dt><dd>${volume.consistency()}</dd>
+          <dt>Encryption</dt><dd>${volume.encryption() == null ? "None" : Words.sentence(volume.encryption().message())}</dd>
+        </dl>
+      </section>
+    </div>
+    @if(protection != null && visit.administers(volume.name()))
+      !{String fate = protection.keptAfterDeletion() == null ? "Its data stays until you delete that too, so you can bring it back."
+          : "Its deletionPolicy is Delete: the data is deleted after " + protection.keptAfterDeletion() + ". Until then you can bring it back.";}
+      <section class="card finding">
+        <div><h2>Delete this volume</h2><p class="muted">${fate}</p></div>
+        <button type="button" id="open-delete" class="danger" data-open="delete">@template.parts.icon("trash")Delete volume</button>
+        @template.parts.deleteDialog("delete", "volume", volume.name(), Href.to("volume-delete", "volume", volume.name()), "Clients lose access at once. " + fate + " Its policy and its S3 settings do not come back.")
+      </section>
+    @endif
+  </div>
+`)
