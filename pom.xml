@@ -25,6 +25,7 @@
     <module>backup</module>
     <module>mover</module>
     <module>api-server</module>
+    <module>console</module>
     <module>test-kit</module>
     <module>operator</module>
     <module>local-kubernetes</module>
@@ -219,6 +220,11 @@
       <dependency>
         <groupId>io.moorage</groupId>
         <artifactId>moorage-api-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.moorage</groupId>
+        <artifactId>moorage-console</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -796,6 +802,24 @@
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
               <excludes combine.self="override"/>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Runs the console in Chromium, and no other test. system-tests has the rest of this profile. -->
+      <id>journeys</id>
+      <properties>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skipTests>true</skipTests>
             </configuration>
           </plugin>
         </plugins>

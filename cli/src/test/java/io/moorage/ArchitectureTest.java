@@ -58,9 +58,10 @@ class ArchitectureTest {
             Map.entry("backup", List.of("client", "objectstore")),
             Map.entry("mover", List.of("admin", "backup")),
             Map.entry("api", List.of("admin", "objectstore", "crds")),
+            Map.entry("console", List.of("api")),
             Map.entry("operator", List.of("admin", "objectstore", "crds")),
             Map.entry("localkubernetes", List.of("crds")),
-            Map.entry("cli", List.of("node", "mover", "api", "operator", "localkubernetes")));
+            Map.entry("cli", List.of("node", "mover", "console", "operator", "localkubernetes")));
 
     @ArchTest
     static void modulesDependDownwards(JavaClasses classes) {
