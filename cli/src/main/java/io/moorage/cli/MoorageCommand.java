@@ -5,6 +5,7 @@ import io.moorage.cli.commands.BrowseCommands;
 import io.moorage.cli.commands.BusiestCommand;
 import io.moorage.cli.commands.ChangeCommands;
 import io.moorage.cli.commands.ConfigCommand;
+import io.moorage.cli.commands.ConsoleCommand;
 import io.moorage.cli.commands.DiffCommand;
 import io.moorage.cli.commands.DownCommand;
 import io.moorage.cli.commands.FsckCommand;
@@ -72,6 +73,7 @@ public final class MoorageCommand extends CliCommand {
             ConfigCommand.class,
             DownCommand.class,
             StatusCommand.class,
+            ConsoleCommand.class,
             JobsCommand.class,
             BusiestCommand.class,
             LogsCommand.class,

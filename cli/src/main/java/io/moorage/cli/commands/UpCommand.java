@@ -91,7 +91,8 @@ public final class UpCommand extends CliCommand {
     /** Merges the options with the settings of the file; options take precedence. */
     private ClusterConfig config;
 
-    private record Summary(String api, String data, String kubeconfig, String credentials, List<String> nodes) {}
+    private record Summary(
+            String api, String console, String data, String kubeconfig, String credentials, List<String> nodes) {}
 
     @Override
     protected ExitCode run() throws IOException, InterruptedException {
@@ -244,6 +245,7 @@ public final class UpCommand extends CliCommand {
         if (session.json()) {
             session.printJson(new Summary(
                     cluster.apiUrl(),
+                    cluster.apiUrl() + "/console/",
                     cluster.directory().toString(),
                     cluster.kubeconfig().toString(),
                     ClusterDirectory.credentials(cluster.directory()).toString(),
@@ -257,10 +259,12 @@ public final class UpCommand extends CliCommand {
         session.info("");
         session.info("Ready after " + Units.duration(elapsed) + ": "
                 + describeNodes(cluster.nodes().size()) + ", REST API at " + cluster.apiUrl());
+        session.info("The console is at " + cluster.apiUrl() + "/console/");
         boolean together = cluster.logs().startsWith(cluster.directory());
         session.info("Data and logs are in " + cluster.directory() + (together ? "" : " and " + cluster.logs()));
         session.info("");
         session.info("Next steps:");
+        session.info(moorage + " console");
         if (volume == null) {
             session.info(moorage + " volume create " + name);
         }
