@@ -21,19 +21,19 @@ import java.util.concurrent.atomic.AtomicInteger;
  * A local cluster of real processes, started and controlled by the built {@code moorage} command: three storage nodes
  * and an API server. Thread-safe.
  */
-final class ProcessCluster implements AutoCloseable {
+public final class ProcessCluster implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final YAMLMapper YAML = new YAMLMapper();
     private static final Path JAVA = Path.of(System.getProperty("java.home"), "bin", "java");
     private static final int COMMAND_LIMIT_MINUTES = 4;
 
     /** The outcome of a command. */
-    record Result(int exitCode, String out, String err) {
-        JsonNode json() throws IOException {
+    public record Result(int exitCode, String out, String err) {
+        public JsonNode json() throws IOException {
             return JSON.readTree(out);
         }
 
-        Result succeeded() {
+        public Result succeeded() {
             assertThat(exitCode).as(out + err).isZero();
             return this;
         }
@@ -60,7 +60,7 @@ final class ProcessCluster implements AutoCloseable {
     private final String apiUrl;
 
     /** Starts the cluster and creates a volume. */
-    ProcessCluster(Path directory, String volume) throws Exception {
+    public ProcessCluster(Path directory, String volume) throws Exception {
         this.directory = directory;
         try {
             this.apiUrl = run("up", "--port-base", "" + portBase, "--volume", volume, "--json")
@@ -79,7 +79,7 @@ final class ProcessCluster implements AutoCloseable {
         return Map.of("MOORAGE_NO_BUILD", "1", "MOORAGE_JAVA", JAVA.toString());
     }
 
-    Path data() {
+    public Path data() {
         return directory.resolve("cluster");
     }
 
@@ -117,7 +117,7 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     /** Runs a command without input. */
-    Result run(String... arguments) throws Exception {
+    public Result run(String... arguments) throws Exception {
         Running running = start(arguments);
         running.process().getOutputStream().close();
         return running.await();
@@ -131,7 +131,7 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     /** Starts another API server, which {@link #otherRest} calls. */
-    Process startOtherApiServer(int heapMiB) throws IOException {
+    public Process startOtherApiServer(int heapMiB) throws IOException {
         ObjectNode settings = (ObjectNode)
                 YAML.readTree(data().resolve("config/local-api-0.yaml").toFile());
         int port = otherApiPort();
@@ -156,7 +156,7 @@ final class ProcessCluster implements AutoCloseable {
         return process;
     }
 
-    private int otherApiPort() {
+    public int otherApiPort() {
         return portBase + 5;
     }
 
