@@ -29,6 +29,7 @@ nav:
       - tutorial/laptop.md
       - tutorial/kubernetes.md
   - How to:
+      - how-to/use-the-console.md
       - how-to/run-on-kubernetes.md
       - how-to/upgrade.md
       - how-to/come-from-minio.md
