@@ -87,9 +87,10 @@ public final class HttpExchange {
         operation = name;
     }
 
-    /** Makes the audit log treat a POST as a read, because it changes nothing that users see. */
+    /** Makes the audit log and the traffic counts treat a POST as a read, because it changes nothing that users see. */
     public void setRoutine() {
         isRoutine = true;
+        allowance.countAsRead();
     }
 
     boolean isRoutine() {

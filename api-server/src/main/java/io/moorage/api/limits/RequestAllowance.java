@@ -51,6 +51,7 @@ public final class RequestAllowance {
     private long unreportedBytes;
     private long totalBytes;
     private boolean hasBody;
+    private boolean isRead;
 
     public RequestAllowance(RateLimiter limiter) {
         this.limiter = limiter;
@@ -193,6 +194,11 @@ public final class RequestAllowance {
         return volumes.isEmpty() ? wanted : pacer.await(wanted);
     }
 
+    /** Counts the bytes as read, although the request has a body. */
+    public void countAsRead() {
+        isRead = true;
+    }
+
     /** Counts bytes of a body. */
     public void moved(int bytes) {
         unreportedBytes += bytes;
@@ -247,7 +253,7 @@ public final class RequestAllowance {
 
     private void report(int requests, boolean isAllowed) {
         if (!volumes.isEmpty()) {
-            limiter.traffic().countBytes(hasBody, unreportedBytes);
+            limiter.traffic().countBytes(hasBody && !isRead, unreportedBytes);
         }
         Busiest busiest = limiter.busiest();
         if (sender != null) {

@@ -35,13 +35,14 @@ public record VolumeSetting(String section, String pointer, String option, Kind 
         of("Space",     "/deduplication",                "--deduplication",       Kind.SWITCH,  "Deduplication",       "Stores equal pieces of data once."),
         of("Behaviour", "/historyWindowSeconds",         "--history-window",      Kind.SECONDS, "History window",      "Such as 24h. Every moment in it can be restored. Shortening it discards history."),
         of("Behaviour", "/consistency",                  "--consistency",         Kind.CHOICE,  "Consistency",         "Of reads that choose none.", "quorum", "strong", "eventual"),
+        of("Behaviour", "/mountable",                    "--mountable",           Kind.SWITCH,  "Mountable",           "Arranges the keys as a tree that can be mounted. It cannot be turned off."),
         of("Behaviour", "/labels",                       "--label",               Kind.LABELS,  "Labels",              "Such as team=web, tier=gold."),
         of("Limits",    "/rateLimits/requestsPerSecond", "--requests-per-second", Kind.COUNT,   "Requests per second", "On each API server."),
         of("Limits",    "/rateLimits/bytesPerSecond",    "--bytes-per-second",    Kind.SIZE,    "Bytes per second",    "Such as 50MiB, on each API server."));
     // spotless:on
 
  /** The options of those that the form for a new volume has too. */
- public static final Set<String> AT_CREATION = Set.of("--quota", "--history-window");
+ public static final Set<String> AT_CREATION = Set.of("--quota", "--history-window", "--mountable");
 
     private static VolumeSetting of(String section, String pointer, String option, Kind kind, String label, String hint, String... choices) {
         return new VolumeSetting(section, pointer, option, kind, label, hint, List.of(choices));

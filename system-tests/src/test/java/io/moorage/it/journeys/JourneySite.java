@@ -76,6 +76,8 @@ final class JourneySite implements AutoCloseable {
 
     /** Starts the rest. It is apart from the constructor, so that a failure here still stops the cluster. */
     void start() throws Exception {
+        // The nodes report the disk of this machine, however full other programs have made it.
+        changeSpec("{\"storage\": {\"warnUsedPercent\": 99}}");
         cluster.startOtherApiServer(256);
         startIssuer();
         startProxy();
@@ -123,10 +125,14 @@ final class JourneySite implements AutoCloseable {
 
     /** Merges JSON into spec.api of the StorageCluster. */
     void changeApi(String json) {
+        changeSpec("{\"api\": " + json + "}");
+    }
+
+    private void changeSpec(String json) {
         kubernetes
                 .resources(StorageCluster.class)
                 .withName("local")
-                .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\": {\"api\": " + json + "}}");
+                .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\": " + json + "}");
     }
 
     /** Requests alternate between the two API servers. */
