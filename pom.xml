@@ -25,6 +25,7 @@
     <module>backup</module>
     <module>mover</module>
     <module>api-server</module>
+    <module>mount</module>
     <module>test-kit</module>
     <module>operator</module>
     <module>local-kubernetes</module>
@@ -214,6 +215,11 @@
       <dependency>
         <groupId>io.moorage</groupId>
         <artifactId>moorage-mover</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.moorage</groupId>
+        <artifactId>moorage-mount</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
