@@ -1,0 +1,75 @@
+package io.moorage.mount;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a {@link MountDaemon} as a child process. A {@link MountHolder.Listener} calls it whenever no daemon listens. Thread-safe. */
+@NullMarked
+public final class DaemonLauncher {
+    /** With these options, and MALLOC_ARENA_MAX=2 in its environment, a daemon stays within 400 MiB. */
+    public static final List<String> JVM_OPTIONS = List.of(
+            "-Xms32m",
+            "-Xmx128m",
+            "-Xmn16m",
+            "-Xss512k",
+            "-XX:MaxDirectMemorySize=192m",
+            "-XX:+UseSerialGC",
+            "-XX:-UsePerfData",
+            "-XX:+ExitOnOutOfMemoryError");
+
+    /** From JDK 24 on, native access and sun.misc.Unsafe print warnings unless they are allowed. */
+    private static final int FIRST_JDK_WITH_NATIVE_ACCESS_CHECK = 24;
+
+    /** A daemon that ends at once is started again after this time. */
+    private static final long MIN_START_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final ProcessBuilder command;
+    private @Nullable Process process;
+    private long startedAt;
+
+    /** Prepares a daemon that logs to daemon.log in the state directory, and ends when it has neither a holder nor a mount. */
+    public DaemonLauncher(Path stateDirectory, List<String> moreJvmOptions) {
+        Path directory = stateDirectory.toAbsolutePath();
+        List<String> words = new ArrayList<>();
+        words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        words.addAll(JVM_OPTIONS);
+        if (Runtime.version().feature() >= FIRST_JDK_WITH_NATIVE_ACCESS_CHECK) {
+            words.addAll(List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
+        }
+        words.add("-Dlogback.configurationFile=logback-mount-file.xml");
+        words.add("-Dmoorage.log=" + directory.resolve("daemon.log"));
+        words.addAll(moreJvmOptions);
+        String classPath = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+                .map(entry -> new File(entry).getAbsolutePath())
+                .collect(Collectors.joining(File.pathSeparator));
+        words.addAll(List.of("-cp", classPath, MountDaemon.class.getName(), directory.toString(), MountDaemon.CHILD));
+        command = new ProcessBuilder(words)
+                .directory(directory.toFile())
+                .redirectInput(new File("/dev/null"))
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("daemon.out").toFile());
+        command.environment().put("MALLOC_ARENA_MAX", "2");
+    }
+
+    /** Starts a daemon unless one runs, or was started less than a second ago. */
+    public synchronized void ensureRunning() throws IOException {
+        if (process == null || (!process.isAlive() && System.nanoTime() - startedAt > MIN_START_INTERVAL_NANOS)) {
+            startedAt = System.nanoTime();
+            process = command.start();
+        }
+    }
+
+    /** Returns the daemon that was started last, which may have ended. */
+    public synchronized Optional<Process> process() {
+        return Optional.ofNullable(process);
+    }
+}

@@ -1,0 +1,338 @@
+package io.moorage.mount;
+
+import io.moorage.mount.control.ApiAccess;
+import io.moorage.mount.control.ControlMessage;
+import io.moorage.mount.control.MountException;
+import io.moorage.mount.control.MountException.Kind;
+import io.moorage.mount.control.MountFacts;
+import io.moorage.mount.control.MountSettings;
+import io.moorage.mount.control.MountStatus;
+import io.moorage.mount.linux.Descriptor;
+import io.moorage.mount.linux.KernelMounts;
+import io.moorage.mount.linux.UnixSocket;
+import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.v1.MountInfo;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Mounts file systems, keeps their FUSE descriptors, and hands them to the daemon of its state directory. Thread-safe.
+ *
+ * <p>The kernel ends a mount when its last descriptor is closed. While the holder has one, calls wait for the next daemon. Whenever
+ * holder and daemon connect, each gets the mounts that only the other has. If both die, their mounts fail with ENOTCONN.
+ *
+ * <p>The holder's process must never open a file on one of its mounts: closing it, as each child process does, waits for the daemon.
+ */
+@NullMarked
+public final class MountHolder implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MountHolder.class);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
+    private static final long RETRY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+
+    /** Gets events on the holder's own thread, and must return soon. */
+    public interface Listener {
+        /** No daemon listens. Called after each attempt to connect, 40 times a second. */
+        default void daemonMissing() {}
+
+        /** Something that the mount's user should know, such as why writes fail or wait. */
+        default void warning(MountSettings mount, String message) {}
+
+        /** The file system is gone, and all its writes are committed or refused. */
+        default void ended(MountSettings mount) {}
+    }
+
+    private record Held(MountSettings settings, MountFacts facts, Descriptor connection) {
+        boolean isAtItsPath() {
+            try {
+                return !connection.isDisconnected()
+                        && KernelMounts.at(settings.path())
+                                .filter(top -> top.device().equals(facts.device()))
+                                .isPresent();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    private final Path socket;
+    private final Listener listener;
+    /** By incarnation. A mount stays after it was unmounted, until the daemon has sent its last bytes. */
+    private final Map<String, Held> held = new ConcurrentHashMap<>();
+    /** Makes checking a path and mounting at it one step. */
+    private final Object mounting = new Object();
+
+    private final Thread watcher = DaemonThreads.named("mount-holder").newThread(this::watchDaemons);
+    private volatile @Nullable UnixSocket watch;
+    private volatile boolean connected;
+    private volatile boolean closed;
+
+    private MountHolder(Path stateDirectory, Listener listener) {
+        this.socket = ControlMessage.socketIn(stateDirectory);
+        this.listener = listener;
+    }
+
+    /** Returns a holder that connects to the daemon in the background, and again after each of its restarts. */
+    public static MountHolder open(Path stateDirectory, Listener listener) throws MountException {
+        Optional<String> obstacle = KernelMounts.obstacle();
+        if (obstacle.isPresent()) {
+            throw new MountException(Kind.FAILED, obstacle.get());
+        }
+        try {
+            ControlMessage.createStateDirectory(stateDirectory);
+        } catch (IOException e) {
+            throw new MountException(Kind.FAILED, Reasons.of(e), e);
+        }
+        MountHolder holder = new MountHolder(stateDirectory, listener);
+        holder.watcher.start();
+        return holder;
+    }
+
+    /** Waits until holder and daemon have exchanged their mounts. Until then, a new holder knows none. */
+    public boolean awaitDaemon(Duration timeout) {
+        return await(() -> connected, timeout);
+    }
+
+    /** Returns the mounts that are at their paths, with canonical paths. */
+    public List<MountSettings> mounts() {
+        return held.values().stream()
+                .filter(Held::isAtItsPath)
+                .map(Held::settings)
+                .toList();
+    }
+
+    /**
+     * Mounts a volume, and returns once it is served. After a failure nothing new is mounted. If the same mount exists, this only
+     * replaces its access and labels. A dead mount of Moorage at the path is removed first.
+     */
+    public MountStatus mount(MountSettings wanted) throws MountException {
+        requireDaemon();
+        try {
+            MountSettings settings = wanted.with(KernelMounts.canonical(wanted.path()), wanted.access());
+            MountInfo info = describe(settings);
+            Held mount;
+            boolean isNew;
+            synchronized (mounting) {
+                Optional<Held> existing = find(settings.id());
+                isNew = existing.isEmpty();
+                mount = isNew ? attach(settings, info) : replace(existing.get(), settings);
+            }
+            if (!await(() -> offer(mount) && status(mount).served(), CALL_TIMEOUT)) {
+                String problem = status(mount).problem();
+                if (isNew) {
+                    KernelMounts.unmount(settings.path(), true);
+                }
+                throw new MountException(Kind.UNAVAILABLE, settings.path() + " is not served: " + problem);
+            }
+            return status(mount);
+        } catch (IOException e) {
+            throw new MountException(Kind.FAILED, Reasons.of(e), e);
+        }
+    }
+
+    private Held attach(MountSettings settings, MountInfo info) throws IOException, MountException {
+        Path path = settings.path();
+        Optional<KernelMounts.Mounted> other = KernelMounts.at(path);
+        if (other.isPresent() && other.get().type().equals(KernelMounts.TYPE)) {
+            if (!KernelMounts.isDead(path)) {
+                throw new MountException(
+                        Kind.BUSY, other.get().source() + " is mounted at " + path + " already; unmount it first");
+            }
+            KernelMounts.unmount(path, true);
+        }
+        boolean readOnly = settings.readOnly() || !info.getReadOnlyReason().isEmpty();
+        Descriptor connection = KernelMounts.mount(settings.source(), path, readOnly, settings.allowOther());
+        MountFacts facts = new MountFacts(
+                UUID.randomUUID().toString().replace("-", ""),
+                KernelMounts.at(path).map(KernelMounts.Mounted::device).orElse(""),
+                info.getRoot().getPosix().getFileId(),
+                info.getStateVersion(),
+                info.getReadOnlyReason());
+        Held mount = new Held(settings, facts, connection);
+        held.put(facts.incarnation(), mount);
+        return mount;
+    }
+
+    private Held replace(Held mount, MountSettings settings) throws MountException {
+        if (!mount.settings().isSameMount(settings)) {
+            throw new MountException(
+                    Kind.BUSY,
+                    mount.settings().source() + " is mounted at "
+                            + mount.settings().path() + " already, with other settings; unmount it first");
+        }
+        Held changed = new Held(settings, mount.facts(), mount.connection());
+        held.replace(mount.facts().incarnation(), changed);
+        return changed;
+    }
+
+    /** Replaces the address, CA or credentials of a mount. If no daemon runs, the next one gets them. */
+    public void renew(String id, ApiAccess access) throws MountException {
+        Held mount = find(id).orElseThrow(() -> new MountException(Kind.NOT_FOUND, id + " is not mounted"));
+        offer(replace(mount, mount.settings().with(mount.settings().path(), access)));
+    }
+
+    /** Asks the daemon, without touching the file system or the cluster. */
+    public MountStatus status(String id) {
+        return find(id).map(this::status).orElse(new MountStatus(false, "it is not mounted", 0, ""));
+    }
+
+    private MountStatus status(Held mount) {
+        try {
+            return call(new ControlMessage(ControlMessage.STATUS, mount.facts().incarnation()))
+                    .status();
+        } catch (MountException e) {
+            return new MountStatus(false, Reasons.of(e), 0, mount.facts().readOnlyReason());
+        }
+    }
+
+    /** Asks the cluster for the space and the root of a volume, which need not be mounted. Gives up after 10 s. */
+    public MountInfo describe(MountSettings settings) throws MountException {
+        try {
+            return call(new ControlMessage(ControlMessage.DESCRIBE, "").with(settings))
+                    .info();
+        } catch (IOException e) {
+            throw new MountException(Kind.FAILED, Reasons.of(e), e);
+        }
+    }
+
+    /**
+     * Removes a mount from its path. The daemon serves it until its last file and its last bind mount are gone.
+     *
+     * @param evenIfBusy if false, open files make the call fail with BUSY
+     * @param wait how long to wait for the end of the mount
+     * @return whether the mount has ended, or did not exist
+     */
+    public boolean unmount(String id, boolean evenIfBusy, Duration wait) throws MountException {
+        try {
+            synchronized (mounting) {
+                Optional<Path> path = find(id).map(mount -> mount.settings().path());
+                if (path.isPresent() && !KernelMounts.unmount(path.get(), evenIfBusy)) {
+                    throw new MountException(Kind.BUSY, path.get() + " is in use; close its files, and leave it");
+                }
+            }
+        } catch (IOException e) {
+            throw new MountException(Kind.FAILED, Reasons.of(e), e);
+        }
+        return await(
+                () -> held.values().stream()
+                        .noneMatch(mount -> mount.settings().id().equals(id)),
+                wait);
+    }
+
+    private Optional<Held> find(String id) {
+        return held.values().stream()
+                .filter(mount -> mount.settings().id().equals(id) && mount.isAtItsPath())
+                .findAny();
+    }
+
+    private void requireDaemon() throws MountException {
+        if (!awaitDaemon(CALL_TIMEOUT)) {
+            throw new MountException(Kind.UNAVAILABLE, "no mount daemon listens at " + socket + "; see its log");
+        }
+    }
+
+    /** Gives a mount to the daemon, with its latest settings. */
+    private boolean offer(Held mount) {
+        Held latest = held.getOrDefault(mount.facts().incarnation(), mount);
+        try {
+            call(new ControlMessage(ControlMessage.SERVE, "")
+                    .with(latest.settings())
+                    .with(latest.facts())
+                    .with(latest.connection()));
+            return true;
+        } catch (MountException e) {
+            LOG.debug("The daemon did not take {}", mount.settings().path(), e);
+            return false;
+        }
+    }
+
+    private ControlMessage call(ControlMessage request) throws MountException {
+        try (UnixSocket connection = UnixSocket.connect(socket)) {
+            request.send(connection);
+            return ControlMessage.receive(connection, CALL_TIMEOUT).orThrow();
+        } catch (IOException e) {
+            throw new MountException(Kind.UNAVAILABLE, "the mount daemon does not answer: " + Reasons.of(e), e);
+        }
+    }
+
+    private void watchDaemons() {
+        while (!closed) {
+            try (UnixSocket events = UnixSocket.connect(socket)) {
+                watch = events;
+                new ControlMessage(ControlMessage.WATCH, "").send(events);
+                exchangeMounts(ControlMessage.receive(events, CALL_TIMEOUT).words());
+                connected = true;
+                while (!closed) {
+                    handle(ControlMessage.receive(events, null));
+                }
+            } catch (IOException | MountException | RuntimeException e) {
+                LOG.trace("No connection to the daemon", e);
+            }
+            connected = false;
+            if (!closed) {
+                listener.daemonMissing();
+                LockSupport.parkNanos(RETRY_PAUSE_NANOS);
+            }
+        }
+        held.values().forEach(mount -> mount.connection().close());
+    }
+
+    private void exchangeMounts(List<String> served) throws MountException, IOException {
+        held.values().forEach(this::offer);
+        for (String incarnation : served) {
+            if (!held.containsKey(incarnation)) {
+                ControlMessage mount = call(new ControlMessage(ControlMessage.FETCH, incarnation));
+                held.put(incarnation, new Held(mount.settings(), mount.facts(), mount.descriptor()));
+            }
+        }
+        call(new ControlMessage(ControlMessage.PRUNE, String.join(" ", held.keySet())));
+    }
+
+    private void handle(ControlMessage event) {
+        String[] parts = event.text().split(" ", 2);
+        Held mount = held.get(parts[0]);
+        if (mount != null && event.type().equals(ControlMessage.WARNING)) {
+            listener.warning(mount.settings(), parts[1]);
+        } else if (mount != null && event.type().equals(ControlMessage.ENDED)) {
+            held.remove(parts[0]);
+            mount.connection().close();
+            listener.ended(mount.settings());
+        }
+    }
+
+    private static boolean await(BooleanSupplier condition, Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() >= deadline || Thread.currentThread().isInterrupted()) {
+                return false;
+            }
+            LockSupport.parkNanos(RETRY_PAUSE_NANOS);
+        }
+        return true;
+    }
+
+    /** Closes this holder's descriptors. The mounts stay as long as the daemon runs. */
+    @Override
+    public void close() {
+        closed = true;
+        UnixSocket events = watch;
+        if (events != null) {
+            events.shutDown();
+        }
+        await(() -> !watcher.isAlive(), CALL_TIMEOUT);
+    }
+}

@@ -1,0 +1,19 @@
+package io.moorage.mount.control;
+
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * How a mount reaches its API servers. It can be replaced while the mount is in use, and is never written to a disk.
+ *
+ * @param url http://HOST:PORT or https://HOST:PORT
+ * @param certificateAuthority the only trusted CAs, in PEM; empty for those of the JDK
+ * @param authorization value of the Authorization header, such as "Bearer TOKEN"
+ */
+@NullMarked
+public record ApiAccess(String url, String certificateAuthority, String authorization) {
+    /** Without credentials. */
+    @Override
+    public String toString() {
+        return url;
+    }
+}

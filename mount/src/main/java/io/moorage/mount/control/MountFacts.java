@@ -1,0 +1,21 @@
+package io.moorage.mount.control;
+
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * What was found out when a file system was mounted. With it, a new daemon serves the mount without first asking the cluster.
+ *
+ * @param incarnation random hexadecimal digits; names the mount between holder and daemon, and its subdirectory of the state directory
+ * @param device MAJOR:MINOR in /proc/self/mountinfo
+ * @param rootId file id of the mounted directory
+ * @param stateVersion the version of an earlier state; 0 for the present one
+ * @param readOnlyReason why the cluster refuses writes; empty if it accepts them
+ */
+@NullMarked
+public record MountFacts(String incarnation, String device, long rootId, long stateVersion, String readOnlyReason) {
+    public MountFacts {
+        if (!incarnation.matches("[0-9a-f]{32}")) {
+            throw new IllegalArgumentException("the incarnation '" + incarnation + "' is not 32 hexadecimal digits");
+        }
+    }
+}
