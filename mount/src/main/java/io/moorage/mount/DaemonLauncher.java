@@ -34,7 +34,7 @@ public final class DaemonLauncher {
 
     private final ProcessBuilder command;
     private @Nullable Process process;
-    private long startedAt;
+    private long startedAt = System.nanoTime() - MIN_START_INTERVAL_NANOS;
 
     /** Prepares a daemon that logs to daemon.log in the state directory, and ends when it has neither a holder nor a mount. */
     public DaemonLauncher(Path stateDirectory, List<String> moreJvmOptions) {
@@ -60,13 +60,15 @@ public final class DaemonLauncher {
         command.environment().put("MALLOC_ARENA_MAX", "2");
     }
 
-    /** Starts a daemon unless one runs, or was started less than a second ago. */
-    public synchronized void ensureRunning() throws IOException {
-        if (process == null || (!process.isAlive() && System.nanoTime() - startedAt > MIN_START_INTERVAL_NANOS)) {
-            startedAt = System.nanoTime();
-            process = command.start();
-        }
-    }
+    /** Starts a daemon unless one runs, or was started less than a second ago. Returns whether it has. */
+public synchronized boolean ensureRunning() throws IOException {
+if ((process != null && process.isAlive()) || System.nanoTime() - startedAt < MIN_START_INTERVAL_NANOS) {
+return false;
+}
+startedAt = System.nanoTime();
+process = command.start();
+return true;
+}
 
     /** Returns the daemon that was started last, which may have ended. */
     public synchronized Optional<Process> process() {

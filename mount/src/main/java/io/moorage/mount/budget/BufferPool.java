@@ -1,0 +1,45 @@
+package io.moorage.mount.budget;
+
+import java.util.ArrayDeque;
+import java.nio.ByteBuffer;
+import java.util.Deque;
+import io.moorage.mount.remote.Waiter;
+import org.jspecify.annotations.Nullable;
+import org.jspecify.annotations.NullMarked;
+/** A limited number of direct buffers of one size. They are allocated when first needed, and the most recent one is reused first. Thread-safe. */
+@NullMarked
+public final class BufferPool {
+    private final int bufferBytes;
+    private final Deque<ByteBuffer> free = new ArrayDeque<>();
+    private int available;
+
+    public BufferPool(int count, int bufferBytes) {
+        this.available = count;
+        this.bufferBytes = bufferBytes;
+    }
+
+    public synchronized ByteBuffer take(Waiter waiter) {
+        waiter.await(this, () -> available > 0);
+        return next();
+    }
+
+    /** Returns a buffer if more than {@code reserve} are available; else null. */
+    public synchronized @Nullable ByteBuffer poll(int reserve) {
+        return available > reserve ? next() : null;
+    }
+
+    private ByteBuffer next() {
+        available--;
+        return free.isEmpty() ? ByteBuffer.allocateDirect(bufferBytes) : free.pop().clear();
+    }
+
+    public synchronized void give(ByteBuffer buffer) {
+        free.push(buffer);
+        available++;
+        notifyAll();
+    }
+
+    public synchronized int available() {
+        return available;
+    }
+}

@@ -1,0 +1,85 @@
+package io.moorage.mount.budget;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import io.moorage.protocol.DaemonThreads;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import io.moorage.mount.linux.KernelMounts;
+import io.moorage.mount.remote.ResponseMemory;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+/**
+ * The limits that keep a daemon within 400 MiB. Beside what is listed here, it has a heap of 128 MiB, about 200 KiB for each blocked
+ * thread, and the JVM's own 70 MiB. Thread-safe.
+ */
+@NullMarked
+public final class DaemonBudget {
+    /** Writers wait while the spools of all mounts have more than this. The spool is in files, not in memory. */
+    public static final long SPOOL_BYTES = 256L << 20;
+
+    /** The most that one read-ahead call fetches. */
+    public static final int SEGMENT_BYTES = 4 << 20;
+
+    private static final int MAX_OPEN_FILES = 65_536;
+    private static final int MAX_SHARED_WORKERS = 128;
+    private static final int MAX_LOCK_WAITERS = 128;
+
+    private final ExecutorService threads = new ThreadPoolExecutor(
+            0, Integer.MAX_VALUE, 20, TimeUnit.SECONDS, new SynchronousQueue<>(), DaemonThreads.named("mount"));
+    private final BufferPool requests = new BufferPool(4, KernelMounts.MAX_TRANSFER_BYTES + 4096);
+    private final BufferPool replies = new BufferPool(16, KernelMounts.MAX_TRANSFER_BYTES);
+    private final BufferPool segments = new BufferPool(16, SEGMENT_BYTES);
+    private final ResponseMemory responses = new ResponseMemory();
+    private final Semaphore workers = new Semaphore(MAX_SHARED_WORKERS);
+    private final Semaphore lockWaiters = new Semaphore(MAX_LOCK_WAITERS);
+    private final AtomicInteger openFiles = new AtomicInteger();
+    private final AtomicLong spooledBytes = new AtomicLong();
+
+    /** Has no limit of its own: each user bounds its tasks, most by a {@link WorkerShare}. */
+    public Executor threads() {
+        return threads;
+    }
+
+    public WorkerShare newShare(int maxThreads) {
+        return new WorkerShare(threads, workers, maxThreads);
+    }
+
+    /** For requests of the kernel. A thread must not wait for the cluster while it has one. */
+    public BufferPool requests() {
+        return requests;
+    }
+
+    /** For reads that were not foreseen. A thread takes one when the response has begun. */
+    public BufferPool replies() {
+        return replies;
+    }
+
+    public BufferPool segments() {
+        return segments;
+    }
+
+    public ResponseMemory responses() {
+        return responses;
+    }
+
+    public Semaphore lockWaiters() {
+        return lockWaiters;
+    }
+
+    public AtomicLong spooledBytes() {
+        return spooledBytes;
+    }
+
+    /** Counts open files and owners of locks. */
+    public AtomicInteger openFiles() {
+        return openFiles;
+    }
+
+    public boolean hasRoomForOpenFile() {
+        return openFiles.get() < MAX_OPEN_FILES;
+    }
+}

@@ -1,0 +1,292 @@
+package io.moorage.mount.files;
+
+import io.moorage.mount.linux.Errno;
+import java.util.concurrent.Executor;
+import java.util.HashSet;
+import java.io.IOException;
+import java.util.stream.IntStream;
+import io.moorage.protocol.v1.MountRequest;
+import java.util.function.Predicate;
+import io.moorage.protocol.v1.RangeLock;
+import java.util.Set;
+import io.moorage.protocol.v1.SetLockCall;
+import io.moorage.mount.state.SlotFile;
+import io.moorage.protocol.v1.TestLockCall;
+import io.moorage.mount.remote.Waiter;
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.ArrayListMultimap;
+import org.jspecify.annotations.Nullable;
+import org.jspecify.annotations.NullMarked;
+import java.nio.file.Files;
+import java.util.List;
+/**
+ * Takes flock and fcntl locks in the cluster. Locking expires the cached attributes, and so the pages; unlocking first commits the
+ * file's writes. Thread-safe; the lock calls for one file run one at a time.
+ *
+ * <p>The cluster has the ranges. The daemon stores only who may hold any, so that closing a file without locks costs no call. An owner
+ * whose file is closed is <i>abandoned</i>, until the cluster has freed its locks.
+ */
+@NullMarked
+final class FileLocks {
+    private static final int CAPACITY = 8192;
+    private static final long MAX_BACK_OFF_MS = 250;
+
+    /** Fields of a slot. Its key is the number of the handle that took the first lock. */
+    private static final int FILE_ID = 1;
+
+    private static final int OWNER = 2;
+    private static final int FLOCK = 3;
+    private static final int ABANDONED = 4;
+
+    private record Owner(int slot, long handle, long fileId, long id, boolean flock) {}
+
+    private final MountContext mount;
+    private final Inodes inodes;
+    private final OpenFiles openFiles;
+    private final WriteBack writeBack;
+    private final Executor background;
+    private final SlotFile slots;
+    private final ListMultimap<Long, Owner> owners = ArrayListMultimap.create();
+    private final Set<Long> busyFiles = new HashSet<>();
+    /** Files for which a background task frees abandoned locks. */
+    private final Set<Long> cleanedFiles = new HashSet<>();
+    /** Counts unlocks by the hash of the file id, so that waiters of this mount need not wait for their next poll. */
+    private final long[] unlocks = new long[64];
+
+    FileLocks(MountContext mount, Inodes inodes, OpenFiles openFiles, WriteBack writeBack, Executor background)
+            throws IOException {
+        this.mount = mount;
+        this.inodes = inodes;
+        this.openFiles = openFiles;
+        this.writeBack = writeBack;
+        this.background = background;
+        this.slots = new SlotFile(mount.directory().resolve("locks"), 5 * Long.BYTES, CAPACITY);
+        IntStream.of(slots.usedSlots()).forEach(this::load);
+    }
+
+    private Owner load(int slot) {
+        Owner owner = new Owner(
+                slot, slots.key(slot), slots.get(slot, FILE_ID), slots.get(slot, OWNER), slots.get(slot, FLOCK) != 0);
+        owners.put(owner.fileId(), owner);
+        mount.budget().openFiles().incrementAndGet();
+        return owner;
+    }
+
+    /** Returns a lock that is in the way; its mode is unspecified if there is none. The pid of another mount's lock is 0. */
+    RangeLock test(Caller caller, OpenFiles.Handle handle, RangeLock lock) {
+        long fileId = handle.inode.id();
+        long session = mount.lease().open(caller);
+        freeAbandoned(caller, fileId);
+        MountRequest.Builder request = MountRequest.newBuilder()
+                .setSession(session)
+                .setTestLock(TestLockCall.newBuilder().setFileId(fileId).setLock(lock));
+        RangeLock conflict = mount.client().call(caller, request).getConflict();
+        return conflict.getSession() == session ? conflict : conflict.toBuilder().clearPid().build();
+    }
+
+    /** Locks or unlocks. If another owner is in the way, it fails with EAGAIN, or polls until the caller gets a signal. */
+    void set(Caller caller, OpenFiles.Handle handle, RangeLock lock, boolean waits) {
+        int stripe = stripeOf(handle.inode.id());
+        long seen = unlocksOf(stripe);
+        if (trySet(caller, handle, lock)) {
+            return;
+        }
+        if (!waits) {
+            throw new Errno(Errno.EAGAIN);
+        }
+        if (!mount.budget().lockWaiters().tryAcquire()) {
+            throw new Errno(Errno.ENOLCK);
+        }
+        try {
+            caller.leaveWorkers();
+            long backOffMs = 1;
+            do {
+                backOffMs = Math.min(2 * backOffMs, MAX_BACK_OFF_MS);
+                seen = awaitUnlock(caller, stripe, seen, backOffMs);
+            } while (!trySet(caller, handle, lock));
+        } finally {
+            mount.budget().lockWaiters().release();
+        }
+    }
+
+    private synchronized long awaitUnlock(Caller caller, int stripe, long seen, long timeoutMs) {
+        caller.await(this, () -> unlocks[stripe] != seen || caller.isSignalled(), timeoutMs);
+        if (caller.isSignalled()) {
+            throw new Errno(Errno.EINTR);
+        }
+        return unlocks[stripe];
+    }
+
+    private boolean trySet(Caller caller, OpenFiles.Handle handle, RangeLock lock) {
+        long fileId = handle.inode.id();
+        boolean unlocking = lock.getMode() == RangeLock.Mode.MODE_UNSPECIFIED;
+        enter(caller, fileId);
+        try {
+            freeAbandonedAlone(caller, fileId);
+            Owner known = find(fileId, owner -> owner.id() == lock.getOwner() && owner.flock() == lock.getFlock());
+            if (known == null && unlocking) {
+                return true;
+            }
+            long session = mount.lease().open(caller);
+            openFiles.checkNotFenced(handle);
+            if (known != null && lock.getMode() != RangeLock.Mode.MODE_EXCLUSIVE) {
+                writeBack.drain(caller, fileId);
+            }
+            Owner owner = known == null ? add(handle, lock) : known;
+            try {
+                send(caller, session, fileId, lock);
+            } catch (Errno e) {
+                if (e.number() != Errno.EAGAIN) {
+                    throw e;
+                }
+                if (known == null) {
+                    remove(owner);
+                } else if (lock.getFlock()) {
+                    // As in Linux, a conversion gives up the old lock. Else two readers that both convert would wait forever.
+                    free(caller, owner);
+                }
+                return false;
+            }
+            if (!unlocking) {
+                inodes.expire(fileId);
+            } else if (lock.getFirst() == 0 && lock.getLast() == Long.MAX_VALUE) {
+                remove(owner);
+            }
+            return true;
+        } finally {
+            leave(fileId);
+        }
+    }
+
+    private void send(Waiter waiter, long session, long fileId, RangeLock lock) {
+        SetLockCall.Builder call = SetLockCall.newBuilder().setFileId(fileId).setLock(lock);
+        mount.lease().change(waiter, session, MountRequest.newBuilder().setSetLock(call));
+        if (lock.getMode() != RangeLock.Mode.MODE_EXCLUSIVE) {
+            synchronized (this) {
+                unlocks[stripeOf(fileId)]++;
+            }
+        }
+    }
+
+    /** For close(2), which ends the fcntl locks that the process has on the file. */
+    synchronized void abandonProcess(long fileId, long ownerId) {
+        abandon(fileId, owner -> !owner.flock() && owner.id() == ownerId);
+    }
+
+    /** For the last close of a handle, which ends its flock and open file description locks. */
+    synchronized void abandonHandle(OpenFiles.Handle handle) {
+        abandon(handle.inode.id(), owner -> owner.handle() == handle.number);
+        cleanLater(handle.inode.id());
+    }
+
+    private void abandon(long fileId, Predicate<Owner> which) {
+        owners.get(fileId).stream().filter(which).forEach(owner -> slots.put(owner.slot(), ABANDONED, 1));
+    }
+
+    private @Nullable Owner findAbandoned(long fileId) {
+        return find(fileId, owner -> slots.get(owner.slot(), ABANDONED) != 0);
+    }
+
+    void freeAbandoned(Waiter waiter, long fileId) {
+        if (findAbandoned(fileId) != null) {
+            enter(waiter, fileId);
+            try {
+                freeAbandonedAlone(waiter, fileId);
+            } finally {
+                leave(fileId);
+            }
+        }
+    }
+
+    private void freeAbandonedAlone(Waiter waiter, long fileId) {
+        for (Owner owner = findAbandoned(fileId); owner != null; owner = findAbandoned(fileId)) {
+            free(waiter, owner);
+        }
+    }
+
+    private void free(Waiter waiter, Owner owner) {
+        writeBack.drain(waiter, owner.fileId());
+        RangeLock.Builder all = RangeLock.newBuilder().setLast(Long.MAX_VALUE);
+        long session = mount.lease().current();
+        try {
+            if (session != 0) {
+                send(waiter, session, owner.fileId(), all.setOwner(owner.id()).setFlock(owner.flock()).build());
+            }
+        } catch (Errno e) {
+            // A file that is gone has no locks.
+            if (e.number() != Errno.ESTALE) {
+                throw e;
+            }
+        }
+        remove(owner);
+    }
+
+    /** Frees the locks that an interrupted close or an earlier daemon has left. */
+    synchronized void tick() {
+        owners.keySet().forEach(this::cleanLater);
+    }
+
+    private void cleanLater(long fileId) {
+        if (findAbandoned(fileId) != null && cleanedFiles.add(fileId)) {
+            background.execute(() -> {
+                try {
+                    freeAbandoned(mount.background(), fileId);
+                } catch (Errno e) {
+                    // The client has reported the reason, and a later tick tries again.
+                } finally {
+                    synchronized (this) {
+                        cleanedFiles.remove(fileId);
+                    }
+                }
+            });
+        }
+    }
+
+    /** For a lost session: fences the handles of all files that may have had locks. */
+    synchronized void loseAll() {
+        openFiles.fence(handle -> owners.containsKey(handle.inode.id()));
+        List.copyOf(owners.values()).forEach(this::remove);
+    }
+
+    private synchronized Owner add(OpenFiles.Handle handle, RangeLock lock) {
+        int slot = mount.budget().hasRoomForOpenFile() ? slots.allocate() : -1;
+        if (slot < 0) {
+            throw new Errno(Errno.ENOLCK);
+        }
+        slots.put(slot, FILE_ID, handle.inode.id());
+        slots.put(slot, OWNER, lock.getOwner());
+        slots.put(slot, FLOCK, lock.getFlock() ? 1 : 0);
+        slots.put(slot, ABANDONED, 0);
+        slots.publish(slot, handle.number);
+        return load(slot);
+    }
+
+    private synchronized void remove(Owner owner) {
+        if (owners.remove(owner.fileId(), owner)) {
+            slots.free(owner.slot());
+            mount.budget().openFiles().decrementAndGet();
+        }
+    }
+
+    private synchronized @Nullable Owner find(long fileId, Predicate<Owner> which) {
+        return owners.get(fileId).stream().filter(which).findFirst().orElse(null);
+    }
+
+    private synchronized void enter(Waiter waiter, long fileId) {
+        waiter.await(this, () -> !busyFiles.contains(fileId));
+        busyFiles.add(fileId);
+    }
+
+    private synchronized void leave(long fileId) {
+        busyFiles.remove(fileId);
+        notifyAll();
+    }
+
+    private synchronized long unlocksOf(int stripe) {
+        return unlocks[stripe];
+    }
+
+    private int stripeOf(long fileId) {
+        return Freshness.ofFile(fileId) % unlocks.length;
+    }
+}

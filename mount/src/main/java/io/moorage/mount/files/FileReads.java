@@ -1,0 +1,124 @@
+package io.moorage.mount.files;
+
+import io.moorage.mount.budget.BufferPool;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import io.moorage.mount.linux.Errno;
+import io.moorage.mount.remote.MountClient;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.MountedFile;
+import io.moorage.protocol.v1.ReadCall;
+import io.moorage.mount.remote.Waiter;
+import org.jspecify.annotations.NullMarked;
+import java.util.List;
+/** Reads bytes for open files: from their {@link ReadAhead}, or else from the cluster. Thread-safe. */
+@NullMarked
+final class FileReads {
+    /** The call that checks a file at its opening also brings its bytes, if it is this small. */
+    private static final int SMALL_FILE_BYTES = 128 * 1024;
+
+    private final MountContext mount;
+    private final Inodes inodes;
+    private final WriteBack writeBack;
+
+    FileReads(MountContext mount, Inodes inodes, WriteBack writeBack) {
+        this.mount = mount;
+        this.inodes = inodes;
+        this.writeBack = writeBack;
+    }
+
+    /** Asks the cluster for the file of a new handle. */
+    MountedFile askAtOpen(Waiter waiter, OpenFiles.Handle handle) {
+        Inode inode = handle.inode;
+        Stat known = inode.statIfKnown();
+        if (handle.writable || known == null || known.size() == 0 || known.size() > SMALL_FILE_BYTES || inode.hasPages()) {
+            return inodes.ask(waiter, inode);
+        }
+        return fetch(waiter, inode, 0, SMALL_FILE_BYTES, (response, body) -> {
+                    long generation = inode.generation();
+                    boolean current = !writeBack.isDirty(inode.id())
+                            && inode.stat().version() == response.getFile().getVersion();
+                    ReadAhead.Segment segment = current && response.getLength() > 0
+                            ? handle.readAhead.startWith((int) response.getLength(), generation)
+                            : null;
+                    if (segment != null) {
+                        try {
+                            segment.fill(body);
+                        } finally {
+                            segment.end();
+                        }
+                    }
+                })
+                .getFile();
+    }
+
+    /** Passes the bytes of a range to {@code reply}, in direct buffers; fewer at the end of the file. */
+    void read(Waiter waiter, OpenFiles.Handle handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
+        Inode inode = handle.inode;
+        if (writeBack.affects(inode, offset, length)) {
+            writeBack.drain(waiter, inode.id());
+        }
+        if (handle.readAhead.read(waiter, sourceOf(inode), offset, length, reply)) {
+            return;
+        }
+        BufferPool pool = mount.budget().replies();
+        fetch(waiter, inode, offset, length, (response, body) -> {
+            ByteBuffer buffer = pool.take(waiter);
+            try {
+                buffer.limit((int) Math.min(length, response.getLength()));
+                while (buffer.hasRemaining()) {
+                    body.readSome(buffer);
+                }
+                reply.accept(List.of(buffer.flip()));
+            } finally {
+                pool.give(buffer);
+            }
+        });
+    }
+
+    private ReadAhead.Source sourceOf(Inode inode) {
+        return new ReadAhead.Source() {
+            @Override
+            public long generation() {
+                return inode.generation();
+            }
+
+            /** Nothing is read ahead in a file that has unsent writes. */
+            @Override
+            public long size() {
+                Stat stat = writeBack.isDirty(inode.id()) ? null : inode.statIfKnown();
+                return stat == null ? 0 : stat.size();
+            }
+
+            @Override
+            public void fetch(ReadAhead.Segment segment) {
+                mount.budget().threads().execute(() -> fill(inode, segment));
+            }
+        };
+    }
+
+    private void fill(Inode inode, ReadAhead.Segment segment) {
+        try {
+            fetch(segment, inode, segment.offset, segment.length, (response, body) -> {
+                if (response.getLength() == segment.length) {
+                    segment.fill(body);
+                }
+            });
+        } catch (Errno e) {
+            // A read that needs these bytes asks again, and gets the error itself.
+        } finally {
+            segment.end();
+        }
+    }
+
+    private MountResponse fetch(Waiter waiter, Inode inode, long offset, int length, MountClient.Receiver receiver) {
+        ReadCall.Builder call =
+                ReadCall.newBuilder().setFile(inodes.ref(inode.id())).setOffset(offset).setLength(length);
+        long askedAt = System.nanoTime();
+        return mount.client().call(waiter, MountRequest.newBuilder().setRead(call), null, (response, body) -> {
+            inode.observe(Stat.of(response.getFile()), askedAt, System.nanoTime());
+            receiver.receive(response, body);
+        });
+    }
+}

@@ -1,0 +1,74 @@
+package io.moorage.mount.files;
+
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLongArray;
+/**
+ * Decides whether a cached answer may be used instead of asking. Times are of System.nanoTime(). Thread-safe.
+ *
+ * <p>An answer is fresh if nothing is known to have changed since it was asked for. That counts for 30 s while the change feed is
+ * followed, and else for 0.25 s. Changes are noted by hash, in a table of fixed size: a collision costs a call, and a change that
+ * overtakes an answer is not missed.
+ */
+@NullMarked
+final class Freshness {
+    private static final int STRIPES = 8192;
+    private static final long WITHOUT_FEED_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long WITH_FEED_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final AtomicLongArray changedAt = new AtomicLongArray(STRIPES);
+    private final boolean immutable;
+    private volatile long allChangedAt = System.nanoTime();
+    private volatile long feedSince = Long.MAX_VALUE;
+    private volatile long feedUntil;
+
+    Freshness(boolean immutable) {
+        this.immutable = immutable;
+    }
+
+    static int ofFile(long id) {
+        return (int) ((id * 0x9E3779B97F4A7C15L) >>> 32) & (STRIPES - 1);
+    }
+
+    static int ofName(long directory, String name) {
+        return ofFile(directory * 0x1_0000_01B3L + name.hashCode());
+    }
+
+    boolean isFresh(int stripe, long askedAt) {
+return isFresh(stripe, askedAt, true);
+}
+
+boolean isFresh(int stripe, long askedAt, boolean isInFeed) {
+        long now = System.nanoTime();
+        if (askedAt <= changedAt.get(stripe) || askedAt <= allChangedAt || askedAt > now) {
+            return false;
+        }
+        boolean followed = isInFeed && askedAt > feedSince && now < feedUntil;
+        return immutable || now - askedAt < (followed ? WITH_FEED_NANOS : WITHOUT_FEED_NANOS);
+    }
+
+    void changed(int stripe) {
+        changedAt.accumulateAndGet(stripe, System.nanoTime(), Math::max);
+    }
+
+    /** Notes a change by this mount. Returns the time at which its answer counts as asked: after it, unless another change came between. */
+    long changedHere(int stripe, long askedAt) {
+        long now = System.nanoTime();
+        return changedAt.getAndAccumulate(stripe, now, Math::max) < askedAt ? now + 1 : askedAt;
+    }
+
+    void allChanged() {
+        allChangedAt = System.nanoTime();
+    }
+
+    /** The feed will report all changes from now on. */
+    void feedStarts() {
+        feedSince = System.nanoTime();
+    }
+
+    /** The feed is expected to report within a time. */
+    void feedLives(Duration time) {
+        feedUntil = System.nanoTime() + time.toNanos();
+    }
+}

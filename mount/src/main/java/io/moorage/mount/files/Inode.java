@@ -1,0 +1,162 @@
+package io.moorage.mount.files;
+
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import io.moorage.mount.remote.Waiter;
+import org.jspecify.annotations.Nullable;
+import org.jspecify.annotations.NullMarked;
+/**
+ * What a daemon knows about a file, and what it has told the kernel. All of it can be asked for again, so none of it is stored. Times are
+ * of System.nanoTime(). Thread-safe; it calls nothing while it holds its lock.
+ *
+ * <p><b>The page cache.</b> The daemon cannot drop the kernel's pages (see {@code FuseDevice.expireAttributes}). The kernel drops them
+ * itself when a file is opened, unless the daemon objects, and when the modification time changes, which it checks before each read. For
+ * bytes that change under the same time, a reader is once shown a time that differs by a nanosecond.
+ */
+@NullMarked
+public final class Inode {
+    /** Attributes for the kernel, and whether it may keep them. */
+    public record Shown(Stat stat, boolean cacheable) {}
+
+    private final long id;
+    private @Nullable Stat stat;
+    /** The stat was true at some moment after this time. */
+    private long askedAt;
+
+    private long answeredAt;
+    private @Nullable Stat lastShown;
+    /** The kernel has no pages from before this version. */
+    private long pagesVersion = -1;
+    /** Changes with the bytes, also with those that are not committed yet. */
+    private long generation;
+    /** Of the key under which the kernel last found the file. */
+    private int keyHash;
+
+    private long namedAt;
+    private int opens;
+    private int removalsInFlight;
+    private boolean removedHere;
+    /** The cluster may keep the file for this mount, although it has no name. */
+    private boolean kept;
+
+    Inode(long id) {
+        this.id = id;
+    }
+
+    public long id() {
+        return id;
+    }
+
+    /** Takes in an answer, unless it overlapped with one that showed a later state. */
+    synchronized void observe(Stat seen, long asked, long answered) {
+        if (stat != null && asked < answeredAt && seen.isOlderThan(stat)) {
+            return;
+        }
+        if (stat == null || stat.version() != seen.version()) {
+            generation++;
+        }
+        stat = seen;
+        askedAt = Math.max(askedAt, asked);
+        answeredAt = Math.max(answeredAt, answered);
+    }
+
+    synchronized @Nullable Stat statIfKnown() {
+        return stat;
+    }
+
+    synchronized Stat stat() {
+        return Objects.requireNonNull(stat);
+    }
+
+    synchronized long askedAt() {
+        return askedAt;
+    }
+
+    synchronized long generation() {
+        return generation;
+    }
+
+    synchronized void written() {
+        generation++;
+    }
+
+    /** Returns the committed attributes for a reply. A reader is a call on an open file, before which the kernel checks its pages. */
+    synchronized Shown show(UnaryOperator<Stat> withUnsentWrites, boolean toReader) {
+        lastShown = stat();
+        Stat shown = withUnsentWrites.apply(lastShown);
+        boolean pagesMayBeOld = opens > 0 && pagesVersion != shown.version();
+        if (pagesMayBeOld && toReader) {
+            pagesVersion = shown.version();
+            shown = shown.with(shown.modifiedNanos() ^ 1, shown.unlinked());
+        }
+        return new Shown(shown, !pagesMayBeOld);
+    }
+
+    synchronized boolean differsFromShown() {
+        return !stat().equals(lastShown);
+    }
+
+    synchronized boolean hasPages() {
+return pagesVersion == stat().version();
+}
+
+/** For an open: returns whether the kernel may keep its pages. If not, it drops them. */
+    synchronized boolean keepPages() {
+        boolean current = hasPages();
+        pagesVersion = stat().version();
+        return current;
+    }
+
+    synchronized void named(int hashOfKey) {
+        keyHash = hashOfKey;
+        namedAt = System.nanoTime();
+    }
+
+    /** Returns true, once, if the key differs from the one under which the kernel found the file after a time. */
+    synchronized boolean hasMoved(String key, long since) {
+        boolean moved = namedAt > since && keyHash != key.hashCode() && !stat().unlinked();
+        keyHash = key.hashCode();
+        return moved;
+    }
+
+    synchronized void countOpens(int change) {
+        opens += change;
+    }
+
+    synchronized boolean isOpen() {
+        return opens > 0;
+    }
+
+    /** Begins an unlink. Returns whether the file is open, so that the cluster must keep it. Later opens wait for the outcome. */
+    synchronized boolean beginRemoval() {
+        removalsInFlight++;
+        removedHere = true;
+        kept |= opens > 0;
+        return opens > 0;
+    }
+
+    synchronized void endRemoval() {
+        removalsInFlight--;
+        notifyAll();
+    }
+
+    synchronized void awaitRemovals(Waiter waiter) {
+        waiter.await(this, () -> removalsInFlight == 0);
+    }
+
+    synchronized boolean wasRemovedHere() {
+        return removedHere;
+    }
+
+    /** For a file that an earlier daemon has opened, and perhaps unlinked. */
+    synchronized void mayBeKept() {
+        kept = true;
+    }
+
+    /** Returns true, once, when the cluster need not keep the unlinked file any longer. */
+    synchronized boolean takeRelease() {
+        boolean due = kept && opens == 0 && removalsInFlight == 0;
+        kept &= !due;
+        return due;
+    }
+}

@@ -1,0 +1,183 @@
+package io.moorage.mount.files;
+
+import java.io.Closeable;
+import java.util.concurrent.ConcurrentHashMap;
+import io.moorage.mount.linux.Errno;
+import io.moorage.protocol.v1.FileRef;
+import java.io.IOException;
+import io.moorage.mount.state.KeyTable;
+import java.util.Map;
+import io.moorage.mount.remote.MountClient;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.MountedFile;
+import io.moorage.api.s3.body.Payload;
+import io.moorage.protocol.v1.StatCall;
+import java.io.UncheckedIOException;
+import io.moorage.mount.remote.Waiter;
+import org.jspecify.annotations.Nullable;
+import org.jspecify.annotations.NullMarked;
+import java.nio.file.Files;
+/** Finds the {@link Inode} of a file id, and keeps it up to date with the answers of the cluster. Thread-safe. */
+@NullMarked
+final class Inodes implements Closeable {
+    /** The feed does not report changes of its attributes. */
+private static final long VOLUME_ROOT_ID = 1;
+
+private record Pinned(Inode inode, int count) {}
+
+    private final MountContext mount;
+    private final MetadataCache cache;
+    private final Freshness freshness;
+    /** Stands for the mount in the shared cache, whose entries may outlive it. */
+    private final Object token = new Object();
+    /** Files that are open, have unsent writes, or are being unlinked. They are never evicted. */
+    private final Map<Long, Pinned> pinned = new ConcurrentHashMap<>();
+
+    private final @Nullable KeyTable keys;
+
+    Inodes(MountContext mount, MetadataCache cache, Freshness freshness) throws IOException {
+        this.mount = mount;
+        this.cache = cache;
+        this.freshness = freshness;
+        this.keys = mount.isImmutable() ? new KeyTable(mount.directory().resolve("keys")) : null;
+        if (keys != null) {
+            keys.put(mount.facts().rootId(), mount.settings().directory());
+        }
+    }
+
+    Inode get(long id) {
+        Pinned found = pinned.get(id);
+        return found != null ? found.inode() : cached(id);
+    }
+
+    private Inode cached(long id) {
+        return cache.inodes.get(new MetadataCache.FileKey(token, id), key -> new Inode(id));
+    }
+
+    Inode pin(long id) {
+        return pinned.compute(
+                        id,
+                        (key, old) ->
+                                old == null ? new Pinned(cached(id), 1) : new Pinned(old.inode(), old.count() + 1))
+                .inode();
+    }
+
+    void unpin(Inode inode) {
+        pinned.computeIfPresent(inode.id(), (id, old) -> {
+            if (old.count() > 1) {
+                return new Pinned(inode, old.count() - 1);
+            }
+            cache.inodes.put(new MetadataCache.FileKey(token, id), inode);
+            return null;
+        });
+    }
+
+    /** Returns how the cluster names a file. */
+    FileRef ref(long id) {
+        try {
+            return keys == null
+                    ? FileRef.newBuilder().setId(id).build()
+                    : FileRef.newBuilder()
+                            .setKey(keys.get(id).orElseThrow(() -> new Errno(Errno.ESTALE)))
+                            .build();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Must be called before the kernel learns the id of a file. */
+    void rememberKey(MountedFile file) {
+        try {
+            if (keys != null) {
+                keys.put(file.getPosix().getFileId(), file.getKey());
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    Inode observe(Stat stat, long askedAt) {
+        Inode inode = get(stat.id());
+        inode.observe(stat, askedAt, System.nanoTime());
+        return inode;
+    }
+
+    /** Sends the change of a system call, and takes in the answer. */
+MountResponse change(Caller caller, MountRequest.Builder request, MountClient.@Nullable Payload payload) {
+long session = mount.lease().open(caller);
+long askedAt = System.nanoTime();
+MountResponse response = mount.lease().change(caller, session, caller.changeId(), request, payload);
+observeChange(response, askedAt);
+return response;
+}
+
+/** Takes in the answer to a change by this mount. */
+    void observeChange(MountResponse response, long askedAt) {
+        response.getParentsList().forEach(parent -> observeChange(parent, askedAt));
+        if (response.hasFile()) {
+            observeChange(response.getFile(), askedAt);
+        }
+    }
+
+    private void observeChange(MountedFile file, long askedAt) {
+        Stat stat = Stat.of(file);
+        long countsAsAsked = freshness.changedHere(Freshness.ofFile(stat.id()), askedAt);
+        Inode inode = observe(stat, askedAt);
+        if (inode.stat().equals(stat)) {
+            inode.observe(stat, countsAsAsked, countsAsAsked);
+        }
+    }
+
+    boolean isFresh(Inode inode) {
+        return freshness.isFresh(Freshness.ofFile(inode.id()), inode.askedAt(), inode.id() != VOLUME_ROOT_ID);
+    }
+
+    /** Returns a file with attributes that are fresh. */
+    Inode current(Waiter waiter, long id) {
+        Inode inode = get(id);
+        if (!isFresh(inode)) {
+            ask(waiter, inode);
+        }
+        return inode;
+    }
+
+    /** Asks the cluster, whatever is cached. */
+    MountedFile ask(Waiter waiter, Inode inode) {
+        long askedAt = System.nanoTime();
+        MountedFile file = mount.client()
+                .call(waiter, MountRequest.newBuilder().setStat(StatCall.newBuilder().setFile(ref(inode.id()))))
+                .getFile();
+        inode.observe(Stat.of(file), askedAt, System.nanoTime());
+        return file;
+    }
+
+    /** Makes daemon and kernel ask again for a file. */
+    void expire(long id) {
+        freshness.changed(Freshness.ofFile(id));
+        mount.expireAttributes().accept(id);
+    }
+
+    /** Returns the file that last had a name, however long ago. Its id is 0 if the name did not exist. */
+    MetadataCache.@Nullable Named named(long directory, String name) {
+        return cache.names.getIfPresent(new MetadataCache.NameKey(token, directory, name));
+    }
+
+    /** Notes that the kernel is told a name. */
+    void name(long directory, String name, Inode inode, int keyHash, long askedAt) {
+        inode.named(keyHash);
+        cache.names.put(
+                new MetadataCache.NameKey(token, directory, name), new MetadataCache.Named(inode.id(), askedAt));
+    }
+
+    void nameAbsent(long directory, String name) {
+cache.names.put(new MetadataCache.NameKey(token, directory, name), new MetadataCache.Named(0, 0));
+}
+
+    @Override
+    public void close() throws IOException {
+        if (keys != null) {
+            keys.close();
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package io.moorage.mount.files;
+
+import io.moorage.protocol.v1.CreateCall;
+import io.moorage.mount.linux.Errno;
+import java.util.concurrent.Executor;
+import java.util.function.LongFunction;
+import io.moorage.protocol.v1.LookupCall;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.MountedFile;
+import io.moorage.protocol.v1.MoveCall;
+import io.moorage.protocol.v1.ReleaseCall;
+import io.moorage.protocol.v1.RemoveCall;
+import io.moorage.mount.remote.Waiter;
+import org.jspecify.annotations.NullMarked;
+/**
+ * Looks up, creates, removes and renames files. Each change is one call, and durable when it returns. That a name does not exist is never
+ * taken from a cache, so that a file can be opened as soon as another mount has created it. Thread-safe.
+ */
+@NullMarked
+public final class Namespace {
+    private final MountContext mount;
+    private final Inodes inodes;
+    private final Freshness freshness;
+    private final OpenFiles openFiles;
+    private final Executor background;
+    /** When this mount last renamed a directory, which changed the keys of files that the kernel knows. */
+    private volatile long treeMovedAt;
+
+    Namespace(MountContext mount, Inodes inodes, Freshness freshness, OpenFiles openFiles, Executor background) {
+        this.mount = mount;
+        this.inodes = inodes;
+        this.freshness = freshness;
+        this.openFiles = openFiles;
+        this.background = background;
+    }
+
+    public Inode lookup(Waiter waiter, long directory, String name) {
+        MetadataCache.Named named = inodes.named(directory, name);
+        if (named != null && freshness.isFresh(Freshness.ofName(directory, name), named.askedAt())) {
+            Inode inode = inodes.get(named.id());
+            if (inodes.isFresh(inode)) {
+                return inode;
+            }
+        }
+        LookupCall.Builder call = LookupCall.newBuilder().setDirectory(inodes.ref(directory)).setName(name);
+        long askedAt = System.nanoTime();
+        MountedFile file;
+try {
+file = mount.client().call(waiter, MountRequest.newBuilder().setLookup(call)).getFile();
+} catch (Errno e) {
+if (e.number() == Errno.ENOENT) {
+// Spares a rename to this name the search for an open file.
+inodes.nameAbsent(directory, name);
+}
+throw e;
+}
+        inodes.rememberKey(file);
+        Inode inode = inodes.observe(Stat.of(file), askedAt);
+        inodes.name(directory, name, inode, file.getKey().hashCode(), askedAt);
+        return inode;
+    }
+
+    public Inode create(Caller caller, CreateCall.Builder call) {
+        long askedAt = System.nanoTime();
+        MountResponse response = change(caller, MountRequest.newBuilder().setCreate(call));
+        return added(call.getDirectoryId(), call.getName(), response.getFile(), askedAt);
+    }
+
+    public void remove(Caller caller, long directory, String name, boolean isDirectory) {
+        RemoveCall.Builder call =
+                RemoveCall.newBuilder().setDirectoryId(directory).setName(name).setDirectory(isDirectory);
+        replacing(
+                caller,
+                directory,
+                name,
+                keep -> change(caller, MountRequest.newBuilder().setRemove(call.setKeepFileId(keep))));
+    }
+
+    public void move(Caller caller, MoveCall.Builder call) {
+        long askedAt = System.nanoTime();
+        MountResponse response = replacing(caller, call.getToDirectoryId(), call.getToName(),
+keep -> change(caller, MountRequest.newBuilder().setMove(call.setKeepFileId(keep))));
+freshness.changed(Freshness.ofName(call.getFromDirectoryId(), call.getFromName()));
+        if (Stat.of(response.getFile()).type() == Stat.DIRECTORY) {
+            treeMovedAt = System.nanoTime();
+            freshness.allChanged();
+        }
+        added(call.getToDirectoryId(), call.getToName(), response.getFile(), askedAt);
+    }
+
+    /** Makes a change that takes a name from its file. The change gets the file's id if that is open here, and else 0. */
+    private MountResponse replacing(Caller caller, long directory, String name, LongFunction<MountResponse> change) {
+        MetadataCache.Named named = inodes.named(directory, name);
+        // The kernel has just looked the name up, so the cache nearly always has it.
+long id = named != null ? named.id() : findOpen(caller, directory, name);
+        Inode victim = id == 0 ? null : inodes.pin(id);
+        try {
+            return change.apply(victim != null && victim.beginRemoval() ? id : 0);
+        } finally {
+            freshness.changed(Freshness.ofName(directory, name));
+if (victim != null) {
+                freshness.changed(Freshness.ofFile(id));
+                victim.endRemoval();
+                releaseIfUnused(victim);
+                inodes.unpin(victim);
+            }
+        }
+    }
+
+    private long findOpen(Caller caller, long directory, String name) {
+        try {
+            return openFiles.all().isEmpty() ? 0 : lookup(caller, directory, name).id();
+        } catch (Errno e) {
+            if (e.number() != Errno.ENOENT) {
+                throw e;
+            }
+            return 0;
+        }
+    }
+
+    private Inode added(long directory, String name, MountedFile file, long askedAt) {
+        Inode inode = inodes.observe(Stat.of(file), askedAt);
+        long countsAsAsked = freshness.changedHere(Freshness.ofName(directory, name), askedAt);
+        inodes.name(directory, name, inode, file.getKey().hashCode(), countsAsAsked);
+        return inode;
+    }
+
+    
+
+    private MountResponse change(Caller caller, MountRequest.Builder request) {
+        return inodes.change(caller, request, null);
+    }
+
+    /** Whether another mount has renamed a file since the kernel found it, so that its old name may belong to another file. */
+    boolean hasMovedElsewhere(Inode inode, MountedFile file) {
+        return inode.hasMoved(file.getKey(), treeMovedAt);
+    }
+
+    /** Lets the cluster free an unlinked file after its last close. If that fails, the end of the session frees it. */
+    void releaseIfUnused(Inode inode) {
+        long session = mount.lease().current();
+        if (inode.takeRelease() && session != 0) {
+            MountRequest.Builder request =
+                    MountRequest.newBuilder().setRelease(ReleaseCall.newBuilder().setFileId(inode.id()));
+            background.execute(() -> {
+                try {
+                    mount.lease().change(mount.background(), session, request);
+                } catch (Errno e) {
+                    // The client has reported the reason.
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,287 @@
+package io.moorage.mount.files;
+
+import java.nio.ByteBuffer;
+import io.moorage.mount.remote.ChangeIds;
+import java.time.temporal.ChronoUnit;
+import java.io.EOFException;
+import java.nio.channels.FileChannel;
+import java.io.IOException;
+import java.util.Iterator;
+import java.util.Map;
+import io.moorage.mount.remote.MountClient;
+import java.util.Optional;
+import java.io.Reader;
+import java.nio.file.StandardOpenOption;
+import java.io.UncheckedIOException;
+import io.moorage.protocol.v1.WriteCall;
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeMap;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeMap;
+import com.google.common.collect.TreeRangeSet;
+import io.moorage.mount.remote.ChangeIds.ChangeId;
+import org.jspecify.annotations.Nullable;
+import org.jspecify.annotations.NullMarked;
+import java.time.Instant;
+import java.nio.file.Path;
+import java.nio.file.Files;
+/**
+ * Writes to one file that are committed in one call. Their bytes are only in a local file, so that they survive the daemon and need no
+ * memory. Not thread-safe: {@link WriteBack} guards it until it is sealed, and one uploader has it afterwards.
+ *
+ * <p>The file has a header, and then a record for each write: the kernel's request id, offset, time, length, bytes. A record that is cut
+ * short was never acknowledged. The header gets the idempotency key before the batch is first sent.
+ */
+@NullMarked
+final class SpooledBatch implements MountClient.Payload {
+    /** The limits of a WriteCall. */
+    static final int MAX_BYTES = 32 << 20;
+
+    static final int MAX_RANGES = 1024;
+
+    private static final int MAX_WRITES = 8192;
+    private static final int HEADER_BYTES = 32;
+    private static final int RECORD_BYTES = 28;
+
+    /** Batches and writes count as at least this large, which bounds descriptors and heap by the size of the spool. */
+    private static final int MIN_BATCH_COST = 256 * 1024;
+
+    private static final int MIN_WRITE_COST = 4096;
+
+    private final Path path;
+    private final FileChannel file;
+    private final long number;
+    private final long fileId;
+    private final boolean append;
+    private final long createdAt = System.nanoTime();
+    /** Maps each range of the mounted file to its position in the spool minus its offset, which stays true when the range is cut. */
+    private final RangeMap<Long, Long> pieces = TreeRangeMap.create();
+    /** The same ranges, with neighbours joined. */
+    private final RangeSet<Long> ranges = TreeRangeSet.create();
+
+    private long session;
+    private int lane;
+    private long sequence;
+    private long fileLength;
+    private long bytes;
+    private long writesCost;
+    private int writes;
+    private long lastRequest;
+    private long end;
+    private Instant modified = Instant.EPOCH;
+    private boolean sealed;
+
+    private SpooledBatch(Path path, FileChannel file, long fileId, long session, boolean append) {
+        this.path = path;
+        this.file = file;
+        this.number = Long.parseLong(path.getFileName().toString());
+        this.fileId = fileId;
+        this.session = session;
+        this.append = append;
+    }
+
+    /** Creates a batch whose bytes go to their offsets, or to the end of the file. Numbers order the batches of a mount. */
+    static SpooledBatch create(Path directory, long number, long fileId, long session, boolean append)
+            throws IOException {
+        Path path = directory.resolve(Long.toString(number));
+        FileChannel file =
+                FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        return new SpooledBatch(path, file, fileId, session, append);
+    }
+
+    /** Reads the batch of an earlier daemon, and seals it. Deletes it and returns null if it has no whole write. */
+    static @Nullable SpooledBatch recover(Path path) throws IOException {
+        FileChannel file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        file.read(header, 0);
+        SpooledBatch batch = new SpooledBatch(path, file, header.getLong(0), header.getLong(8), header.getInt(28) != 0);
+        batch.sequence = header.getLong(16);
+        batch.lane = header.getInt(24);
+        batch.sealed = true;
+        batch.fileLength = HEADER_BYTES;
+        ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES);
+        while (file.read(record.clear(), batch.fileLength) == RECORD_BYTES
+                && batch.fileLength + RECORD_BYTES + record.getInt(24) <= file.size()) {
+            batch.index(record.flip());
+        }
+        if (batch.writes == 0) {
+            batch.delete();
+            batch.close();
+            return null;
+        }
+        return batch;
+    }
+
+    private ByteBuffer header() {
+        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        header.putLong(fileId).putLong(session).putLong(sequence).putInt(lane).putInt(append ? 1 : 0);
+        return header.flip();
+    }
+
+    boolean accepts(long writeSession, boolean appends, int length) {
+        return !sealed
+                && session == writeSession
+                && append == appends
+                && bytes + length <= MAX_BYTES
+                && writes < MAX_WRITES
+                && ranges.asRanges().size() < MAX_RANGES;
+    }
+
+    /** Adds a write of at least one byte. After a failure the batch is sealed, and does not have the write. */
+    void add(long requestId, long offset, Instant time, ByteBuffer data) throws IOException {
+        ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES);
+        record.putLong(requestId).putLong(offset);
+        record.putLong(ChronoUnit.NANOS.between(Instant.EPOCH, time)).putInt(data.remaining());
+        ByteBuffer[] parts = {writes == 0 ? header() : ByteBuffer.allocate(0), record.flip(), data};
+        try {
+            while (data.hasRemaining()) {
+                file.write(parts);
+            }
+        } catch (IOException e) {
+            sealed = true;
+            throw e;
+        }
+        fileLength = Math.max(fileLength, HEADER_BYTES);
+        index(record.rewind());
+    }
+
+    private void index(ByteBuffer record) {
+        lastRequest = record.getLong();
+        long offset = record.getLong();
+        modified = Instant.EPOCH.plusNanos(record.getLong());
+        int length = record.getInt();
+        long start = append ? bytes : offset;
+        pieces.put(Range.closedOpen(start, start + length), fileLength + RECORD_BYTES - start);
+        ranges.add(Range.closedOpen(start, start + length));
+        end = Math.max(end, offset + length);
+        fileLength += RECORD_BYTES + length;
+        bytes += length;
+        writesCost += Math.max(length, MIN_WRITE_COST);
+        writes++;
+    }
+
+    /** Returns the key under which an earlier daemon may have sent the batch. */
+    Optional<ChangeId> inheritId(ChangeIds ids) {
+        return sequence == 0 ? Optional.empty() : Optional.of(ids.inherit(lane, sequence));
+    }
+
+    /** Stores under which session and key the batch is sent. */
+    void bind(long sendSession, ChangeId id) throws IOException {
+        session = sendSession;
+        lane = id.lane();
+        sequence = id.sequence();
+        file.write(header(), 0);
+    }
+
+    WriteCall toCall() {
+        WriteCall.Builder call = WriteCall.newBuilder().setFileId(fileId).setAppend(append);
+        for (Range<Long> range : ranges.asRanges()) {
+            call.addRangesBuilder()
+                    .setOffset(range.lowerEndpoint())
+                    .setLength(range.upperEndpoint() - range.lowerEndpoint());
+        }
+        call.getFieldsBuilder().setModified(FileChanges.timestamp(modified));
+        return call.build();
+    }
+
+    @Override
+    public long length() {
+        return ranges.asRanges().stream()
+                .mapToLong(range -> range.upperEndpoint() - range.lowerEndpoint())
+                .sum();
+    }
+
+    @Override
+    public Reader open() {
+        Iterator<Map.Entry<Range<Long>, Long>> rest = pieces.asMapOfRanges().entrySet().iterator();
+        return new Reader() {
+            private long position;
+            private long limit;
+
+            @Override
+            public void fill(ByteBuffer buffer) {
+                while (buffer.hasRemaining() && (position < limit || rest.hasNext())) {
+                    if (position == limit) {
+                        Map.Entry<Range<Long>, Long> piece = rest.next();
+                        position = piece.getKey().lowerEndpoint() + piece.getValue();
+                        limit = piece.getKey().upperEndpoint() + piece.getValue();
+                    }
+                    position += read(buffer, position, (int) Math.min(buffer.remaining(), limit - position));
+                }
+            }
+        };
+    }
+
+    private int read(ByteBuffer buffer, long position, int length) {
+        try {
+            int count = file.read(buffer.slice(buffer.position(), length), position);
+            if (count < 0) {
+                throw new EOFException(path + " was cut short");
+            }
+            buffer.position(buffer.position() + count);
+            return count;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    boolean overlaps(long offset, int length) {
+        return !append && ranges.intersects(Range.closedOpen(offset, offset + length));
+    }
+
+    void seal() {
+        sealed = true;
+    }
+
+    boolean isSealed() {
+        return sealed;
+    }
+
+    long number() {
+        return number;
+    }
+
+    long fileId() {
+        return fileId;
+    }
+
+    /** The session under which its writes were accepted; 0 if the mount had none. */
+    long session() {
+        return session;
+    }
+
+    long createdAt() {
+        return createdAt;
+    }
+
+    /** Of all its writes, also of those that later ones replace. */
+    long bytes() {
+        return bytes;
+    }
+
+    long cost() {
+        return writes == 0 ? 0 : Math.max(writesCost, MIN_BATCH_COST);
+    }
+
+    /** The kernel's id of the last write. */
+    long lastRequest() {
+        return lastRequest;
+    }
+
+    /** The size that the kernel takes the file to have at least. */
+    long end() {
+        return end;
+    }
+
+    Instant modified() {
+        return modified;
+    }
+
+    void delete() throws IOException {
+        Files.deleteIfExists(path);
+    }
+
+    void close() throws IOException {
+        file.close();
+    }
+}

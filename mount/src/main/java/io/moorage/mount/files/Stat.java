@@ -1,0 +1,106 @@
+package io.moorage.mount.files;
+
+import java.nio.ByteBuffer;
+import io.moorage.protocol.v1.MountedFile;
+import io.moorage.protocol.v1.PosixFields;
+import org.jspecify.annotations.NullMarked;
+import java.time.Instant;
+/** What stat(2) tells about a file, and the version of its bytes. It has a fixed size, whatever the key and the extended attributes. */
+@NullMarked
+public record Stat(
+        long id,
+        long version,
+        long size,
+        long allocatedBytes,
+        int mode,
+        int uid,
+        int gid,
+        long modifiedSeconds,
+        int modifiedNanos,
+        long changedSeconds,
+        int changedNanos,
+        boolean unlinked,
+        boolean hasExtendedAttributes) {
+    public static final int TYPE_MASK = 0170000;
+    public static final int SYMBOLIC_LINK = 0120000;
+    public static final int REGULAR = 0100000;
+    public static final int BLOCK_DEVICE = 060000;
+    public static final int DIRECTORY = 040000;
+    public static final int CHARACTER_DEVICE = 020000;
+
+    private static final int SET_USER_ID = 04000;
+    private static final int SET_GROUP_ID = 02000;
+    private static final int GROUP_EXECUTES = 010;
+
+    static final int ENCODED_BYTES = 70;
+
+    static Stat of(MountedFile file) {
+        PosixFields posix = file.getPosix();
+        return new Stat(
+                posix.getFileId(),
+                file.getVersion(),
+                file.getSize(),
+                file.getAllocatedBytes(),
+                posix.getMode(),
+                posix.getUid(),
+                posix.getGid(),
+                posix.getModified().getSeconds(),
+                posix.getModified().getNanos(),
+                posix.getChanged().getSeconds(),
+                posix.getChanged().getNanos(),
+                file.getUnlinked(),
+                posix.getAttributesCount() > 0);
+    }
+
+    public int type() {
+        return mode & TYPE_MASK;
+    }
+
+    /** Returns the permissions that remain after a write or a change of owner. Setgid without execution is not a privilege. */
+    int unprivilegedPermissions() {
+        return mode & ~TYPE_MASK & ~SET_USER_ID & ~((mode & GROUP_EXECUTES) == 0 ? 0 : SET_GROUP_ID);
+    }
+
+    boolean isPrivileged() {
+        return unprivilegedPermissions() != (mode & ~TYPE_MASK);
+    }
+
+    boolean isOlderThan(Stat other) {
+        if (version != other.version) {
+            return version < other.version;
+        }
+        return changedSeconds != other.changedSeconds
+                ? changedSeconds < other.changedSeconds
+                : changedNanos < other.changedNanos;
+    }
+
+    /** Returns the file as it will be after unsent writes. It has no holes: tar would skip a file without blocks. */
+    Stat written(long end, Instant time) {
+        long grown = Math.max(size, end);
+        long seconds = time.getEpochSecond();
+        int nanos = time.getNano();
+        return new Stat(
+                id, version, grown, grown, mode, uid, gid, seconds, nanos, seconds, nanos, unlinked,
+                hasExtendedAttributes);
+    }
+
+    Stat with(int newModifiedNanos, boolean isUnlinked) {
+        return new Stat(
+                id, version, size, allocatedBytes, mode, uid, gid, modifiedSeconds, newModifiedNanos, changedSeconds,
+                changedNanos, isUnlinked, hasExtendedAttributes);
+    }
+
+    void encode(ByteBuffer to) {
+        to.putLong(id).putLong(version).putLong(size).putLong(allocatedBytes);
+        to.putInt(mode).putInt(uid).putInt(gid);
+        to.putLong(modifiedSeconds).putInt(modifiedNanos).putLong(changedSeconds).putInt(changedNanos);
+        to.put((byte) (unlinked ? 1 : 0)).put((byte) (hasExtendedAttributes ? 1 : 0));
+    }
+
+    static Stat decode(ByteBuffer from) {
+        return new Stat(
+                from.getLong(), from.getLong(), from.getLong(), from.getLong(), from.getInt(), from.getInt(),
+                from.getInt(), from.getLong(), from.getInt(), from.getLong(), from.getInt(), from.get() != 0,
+                from.get() != 0);
+    }
+}

@@ -1,0 +1,249 @@
+package io.moorage.mount.files;
+
+import java.nio.ByteBuffer;
+import java.io.Closeable;
+import java.util.function.Consumer;
+import io.moorage.protocol.v1.CreateCall;
+import io.moorage.mount.linux.Errno;
+import java.util.concurrent.Executor;
+import io.moorage.protocol.v1.ExtendedAttribute;
+import java.io.IOException;
+import io.moorage.protocol.v1.RangeLock;
+import io.moorage.mount.remote.Waiter;
+import org.jspecify.annotations.NullMarked;
+import java.util.List;
+import com.google.protobuf.ByteString;
+/**
+ * The file system of one mount. Its calls block, and fail with {@link Errno}. Thread-safe.
+ *
+ * <p>It is consistent from close to open, as NFS is: {@link #flush} returns when the bytes are committed, and {@link #open} asks the
+ * cluster. Between the two, {@link Freshness} decides what may come from a cache.
+ */
+@NullMarked
+public final class VolumeFiles implements Closeable {
+    private static final int MAX_BACKGROUND_CALLS = 4;
+
+    /** A new handle, and whether the pages that the kernel has of its file are current. */
+    public record Opened(Inode inode, long handle, boolean keepsPages) {}
+
+    private final MountContext mount;
+    private final Freshness freshness;
+    private final Inodes inodes;
+    private final OpenFiles openFiles;
+    private final WriteBack writeBack;
+    private final FileReads reads;
+    private final FileLocks locks;
+    private final FileChanges changes;
+    private final Namespace namespace;
+    private final Listings listings;
+
+    /** Reads what an earlier daemon has left in the mount's directory. Calls nothing before {@link #start}. */
+    public VolumeFiles(MountContext mount, MetadataCache cache) throws IOException {
+        this.mount = mount;
+        Executor background = mount.budget().newShare(MAX_BACKGROUND_CALLS);
+        freshness = new Freshness(mount.isImmutable());
+        inodes = new Inodes(mount, cache, freshness);
+        openFiles = new OpenFiles(mount, inodes);
+        writeBack = new WriteBack(mount, inodes, openFiles);
+        reads = new FileReads(mount, inodes, writeBack);
+        locks = new FileLocks(mount, inodes, openFiles, writeBack, background);
+        changes = new FileChanges(inodes, writeBack);
+        namespace = new Namespace(mount, inodes, freshness, openFiles, background);
+        listings = new Listings(mount, inodes, freshness);
+        mount.lease().onLoss(() -> {
+            locks.loseAll();
+            // The daemon does not know which files have locks that stay in the kernel.
+            openFiles.fence(handle -> handle.writable && !mount.hasClusterLocks());
+        });
+    }
+
+    public void start() {
+        if (!mount.isImmutable()) {
+            mount.budget().threads().execute(new FeedFollower(mount, freshness, inodes));
+        }
+    }
+
+    /** Must be called a few times a second. */
+    public void tick() {
+        writeBack.tick();
+        locks.tick();
+        openFiles.all().forEach(handle -> handle.readAhead.clearIfIdle());
+    }
+
+    public Namespace namespace() {
+        return namespace;
+    }
+
+    public FileChanges changes() {
+        return changes;
+    }
+
+    public Listings listings() {
+        return listings;
+    }
+
+    /** After ESTALE the kernel looks its path up again, once. These lookups must reach the cluster. */
+    public void distrustCaches() {
+        freshness.allChanged();
+    }
+
+    /** Returns the attributes of a file for the kernel, with its unsent writes. */
+    public Inode.Shown show(Inode inode, boolean toReader) {
+        return inode.show(writeBack.effectOn(inode.id()), toReader);
+    }
+
+    /** As {@link #show}, but fresh. A FIFO or a working directory that this mount has removed keeps its last attributes. */
+    public Inode.Shown stat(Waiter waiter, long fileId, boolean toReader) {
+        try {
+            return show(inodes.current(waiter, fileId), toReader);
+        } catch (Errno e) {
+            Inode inode = inodes.get(fileId);
+            Stat last = inode.statIfKnown();
+            if (e.number() == Errno.ESTALE && last != null && inode.wasRemovedHere() && !inode.isOpen()) {
+                return new Inode.Shown(last.with(last.modifiedNanos(), true), false);
+            }
+            throw e;
+        }
+    }
+
+    public ByteString readLink(Waiter waiter, long fileId) {
+        return inodes.ask(waiter, inodes.get(fileId)).getLinkTarget();
+    }
+
+    public List<ExtendedAttribute> extendedAttributes(Waiter waiter, long fileId) {
+        Inode inode = inodes.get(fileId);
+        return inodes.isFresh(inode) && !inode.stat().hasExtendedAttributes()
+                ? List.of()
+                : inodes.ask(waiter, inode).getPosix().getAttributesList();
+    }
+
+    public Opened create(Caller caller, CreateCall.Builder call, boolean writable) {
+        openFiles.requireRoom();
+        Inode inode = namespace.create(caller, call);
+        return new Opened(inode, openFiles.open(caller, inode.id(), writable).number, inode.keepPages());
+    }
+
+    /** Fails with ESTALE if the name by which the kernel found the file may belong to another one by now. */
+    public Opened open(Caller caller, long fileId, boolean writable) {
+        if (writable) {
+            mount.lease().open(caller);
+        }
+        OpenFiles.Handle handle = openFiles.open(caller, fileId, writable);
+        Inode inode = handle.inode;
+        try {
+            inode.awaitRemovals(caller);
+            if (namespace.hasMovedElsewhere(inode, reads.askAtOpen(caller, handle))) {
+                throw new Errno(Errno.ESTALE);
+            }
+        } catch (RuntimeException e) {
+            release(handle.number);
+            throw e;
+        }
+        if (inode.differsFromShown()) {
+            mount.expireAttributes().accept(fileId);
+        }
+        return new Opened(inode, handle.number, inode.keepPages());
+    }
+
+    /** Passes the bytes of a range to {@code reply}, in direct buffers; fewer at the end of the file. */
+    public void read(Caller caller, long handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
+        reads.read(caller, usable(handle), offset, length, reply);
+    }
+
+    /** Whether an earlier daemon has spooled a write without noting that. */
+    public boolean wasSpooled(long requestId) {
+        return writeBack.wasSpooled(requestId);
+    }
+
+    /** The first half of a write, which never waits. Pages of a mapping have no caller who could take an earlier error. */
+    public void spool(Caller caller, long handle, long offset, ByteBuffer data, boolean append, boolean ofMapping) {
+        writeBack.accept(caller, openFiles.get(handle), offset, data, append, !ofMapping);
+    }
+
+    /** The second half of a write. It succeeds also if it is interrupted, because its bytes are accepted. */
+    public void completeWrite(Caller caller, long number, boolean dropsPrivileges) {
+        OpenFiles.Handle handle = openFiles.get(number);
+        try {
+            if (dropsPrivileges) {
+                changes.dropPrivileges(caller, handle.inode);
+            }
+            writeBack.awaitRoom(caller, handle.inode.id());
+        } catch (Errno e) {
+            if (e.number() != Errno.EINTR) {
+                throw e;
+            }
+            handle.impatient = true;
+        }
+    }
+
+    public void sync(Caller caller, long number) {
+        OpenFiles.Handle handle = openFiles.get(number);
+        handle.impatient = true;
+        writeBack.drain(caller, handle.inode.id());
+        handle.impatient = false;
+        openFiles.reportToSync(handle);
+    }
+
+    /** Whether the last wait for the writes of a handle was interrupted. */
+    public boolean isImpatient(long handle) {
+        return openFiles.get(handle).impatient;
+    }
+
+    /** For each close(2). If it is interrupted, bytes are still committed and locks freed, in the background. */
+    public void flush(Caller caller, long number, long lockOwner) {
+        OpenFiles.Handle handle = openFiles.get(number);
+        locks.abandonProcess(handle.inode.id(), lockOwner);
+        if (handle.writable) {
+            writeBack.drain(caller, handle.inode.id());
+        }
+        locks.freeAbandoned(caller, handle.inode.id());
+        if (handle.writable) {
+            openFiles.reportToClose(handle);
+        }
+    }
+
+    /** For the end of a handle, which no program waits for. Never waits. */
+    public void release(long number) {
+        OpenFiles.Handle handle = openFiles.find(number);
+        if (handle != null) {
+            locks.abandonHandle(handle);
+            openFiles.close(handle);
+            namespace.releaseIfUnused(handle.inode);
+        }
+    }
+
+    public RangeLock testLock(Caller caller, long handle, RangeLock lock) {
+        return locks.test(caller, usable(handle), lock);
+    }
+
+    public void setLock(Caller caller, long handle, RangeLock lock, boolean waits) {
+        locks.set(caller, openFiles.get(handle), lock, waits);
+    }
+
+    /** Fails with EIO if the handle has lost its lease. */
+    public void checkUsable(long handle) {
+        openFiles.checkNotFenced(openFiles.get(handle));
+    }
+
+    private OpenFiles.Handle usable(long handle) {
+        checkUsable(handle);
+        return openFiles.get(handle);
+    }
+
+    public long unsentBytes() {
+        return writeBack.unsentBytes();
+    }
+
+    /** Waits until all accepted writes are committed or refused. */
+    public void drain(Waiter waiter) {
+        writeBack.drainAll(waiter);
+    }
+
+    /** For a mount that has ended: returns its share of the budget. */
+    @Override
+    public void close() throws IOException {
+        locks.loseAll();
+        openFiles.all().forEach(openFiles::close);
+        inodes.close();
+    }
+}

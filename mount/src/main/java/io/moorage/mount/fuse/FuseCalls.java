@@ -1,0 +1,311 @@
+package io.moorage.mount.fuse;
+
+import java.nio.ByteBuffer;
+import io.moorage.protocol.v1.CreateCall;
+import io.moorage.protocol.v1.DescribeCall;
+import io.moorage.mount.linux.Errno;
+import java.io.IOException;
+import io.moorage.mount.files.Inode;
+import io.moorage.mount.linux.KernelMounts;
+import io.moorage.mount.files.Listings;
+import io.moorage.mount.files.MountContext;
+import io.moorage.protocol.v1.MountInfo;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MoveCall;
+import io.moorage.protocol.v1.RangeLock;
+import io.moorage.mount.files.Stat;
+import io.moorage.mount.files.VolumeFiles;
+import io.moorage.mount.state.MountCounters.Value;
+import org.jspecify.annotations.NullMarked;
+import java.util.List;
+/** Decodes requests, and calls the file system. The comment of each method names the structure whose offsets it reads. Thread-safe. */
+@NullMarked
+final class FuseCalls {
+    /** The header and a fuse_write_in. */
+    static final int WRITE_DATA_OFFSET = FuseRequest.HEADER_BYTES + 40;
+
+    private static final int MAJOR = 7;
+    private static final int MINOR = 38;
+    /** Linux 4.9. */
+    private static final int MIN_MINOR = 26;
+    /** From Linux 6.6 on, a write that bypasses the page cache drops the pages that it outdates. */
+    private static final int COHERENT_DIRECT_IO_MINOR = 39;
+
+    /** Flags of INIT. There is no WRITEBACK_CACHE: with it, the kernel ignores the sizes and times that other mounts cause. */
+    private static final int ASYNC_READ = 1;
+
+    private static final int POSIX_LOCKS = 1 << 1;
+    private static final int BIG_WRITES = 1 << 5;
+    private static final int FLOCK_LOCKS = 1 << 10;
+    private static final int AUTO_INVAL_DATA = 1 << 12;
+    private static final int DO_READDIRPLUS = 1 << 13;
+    private static final int ASYNC_DIO = 1 << 15;
+    private static final int PARALLEL_DIROPS = 1 << 18;
+    private static final int MAX_PAGES = 1 << 22;
+    private static final int CACHE_SYMLINKS = 1 << 23;
+    private static final int HANDLE_KILLPRIV_V2 = 1 << 28;
+
+    /** Requests that no program waits for directly. They cannot be interrupted, so they must not take all workers. */
+    private static final short MAX_BACKGROUND = 32;
+
+    private static final int O_ACCMODE = 3;
+    private static final int O_WRONLY = 1;
+    private static final int O_EXCL = 0x80;
+    private static final int O_APPEND = 0x400;
+    private static final int O_DSYNC = 0x1000;
+    private static final int FOPEN_DIRECT_IO = 1;
+    private static final int FOPEN_KEEP_CACHE = 2;
+    private static final int WRITE_CACHE = 1;
+    private static final int WRITE_KILL_SUIDGID = 4;
+    private static final int GETATTR_FH = 1;
+    private static final int RENAME_NOREPLACE = 1;
+    private static final int LK_FLOCK = 1;
+    private static final int FALLOC_KEEP_SIZE = 1;
+    private static final int FALLOC_PUNCH_HOLE = 2;
+
+    /** By their values in struct flock: F_RDLCK, F_WRLCK, F_UNLCK. */
+    private static final List<RangeLock.Mode> LOCK_TYPES =
+            List.of(RangeLock.Mode.MODE_SHARED, RangeLock.Mode.MODE_EXCLUSIVE, RangeLock.Mode.MODE_UNSPECIFIED);
+
+    /** The inode number of "..", which the daemon does not know. libfuse uses the same. */
+    private static final long UNKNOWN_INODE = 0xffffffffL;
+
+    private final MountContext mount;
+    private final VolumeFiles files;
+    private final FuseReplies replies;
+    private final AttributeCalls attributes;
+
+    FuseCalls(MountContext mount, VolumeFiles files) {
+        this.mount = mount;
+        this.files = files;
+        this.replies = new FuseReplies(mount);
+        this.attributes = new AttributeCalls(files);
+    }
+
+    /** Does the part of a request that never waits, in the order of arrival. The message has the bytes of a write. */
+    void begin(FuseRequest request, ByteBuffer message) {
+        if (request.opcode() == Opcode.RELEASE) {
+            files.release(request.longAt(0));
+        } else if (request.opcode() == Opcode.WRITE && !request.isSpooled() && request.intAt(16) > 0) {
+            // fuse_write_in
+            boolean ofMapping = (request.intAt(20) & WRITE_CACHE) != 0;
+            boolean append = !ofMapping && (request.intAt(32) & O_APPEND) != 0;
+            ByteBuffer data = message.slice(WRITE_DATA_OFFSET, request.intAt(16));
+            files.spool(request, request.longAt(0), request.longAt(8), data, append, ofMapping);
+        }
+    }
+
+    /** Returns the body of the reply, or throws {@link Errno}. */
+    ByteBuffer answer(FuseRequest request) throws IOException {
+        try {
+            return dispatch(request, replies.fileId(request.node()));
+        } catch (Errno e) {
+            if (e.number() == Errno.ESTALE) {
+                files.distrustCaches();
+            }
+            throw e;
+        }
+    }
+
+    private ByteBuffer dispatch(FuseRequest request, long file) throws IOException {
+        return switch (request.opcode()) {
+            case Opcode.INIT -> initialize(request);
+            case Opcode.LOOKUP -> entry(files.namespace().lookup(request, file, request.nameAt(0)));
+            case Opcode.GETATTR -> replies.attributes(files.stat(request, file, (request.intAt(0) & GETATTR_FH) != 0));
+            case Opcode.SETATTR -> replies.attributes(attributes.set(request, file));
+            case Opcode.READLINK -> files.readLink(request, file).asReadOnlyByteBuffer();
+            case Opcode.SYMLINK ->
+                make(request, creation(request, 0, Stat.SYMBOLIC_LINK | 0777).setLinkTarget(request.textAt(request.after(0))));
+            case Opcode.MKNOD -> make(request, creation(request, 16, request.intAt(0)));
+            case Opcode.MKDIR -> make(request, creation(request, 8, Stat.DIRECTORY | request.intAt(0)));
+            case Opcode.CREATE -> create(request);
+            case Opcode.OPEN -> open(request, file);
+            case Opcode.WRITE -> completeWrite(request);
+            case Opcode.GETXATTR -> attributes.getExtended(request, file);
+            case Opcode.LISTXATTR -> attributes.listExtended(request, file);
+            case Opcode.OPENDIR -> FuseReplies.allocate(16).putLong(0, request.id());
+            case Opcode.READDIRPLUS -> readDirectory(request, file);
+            case Opcode.GETLK -> testLock(request);
+            case Opcode.STATFS -> FuseReplies.space(describe(request));
+            default -> {
+                run(request, file);
+                yield FuseReplies.EMPTY;
+            }
+        };
+    }
+
+    /** Handles the requests whose replies have no body, and READ, which replies by itself. */
+    private void run(FuseRequest request, long file) throws IOException {
+        switch (request.opcode()) {
+            case Opcode.READ -> files.read(request, request.longAt(0), request.longAt(8), request.intAt(16), request::reply);
+            case Opcode.UNLINK -> files.namespace().remove(request, file, request.nameAt(0), false);
+            case Opcode.RMDIR -> files.namespace().remove(request, file, request.nameAt(0), true);
+            case Opcode.RENAME -> rename(request, file, 8, 0);
+            case Opcode.RENAME2 -> rename(request, file, 16, request.intAt(8));
+            case Opcode.FLUSH -> flush(request);
+            case Opcode.FSYNC -> files.sync(request, request.longAt(0));
+            case Opcode.SETXATTR -> attributes.setExtended(request, file);
+            case Opcode.REMOVEXATTR -> attributes.removeExtended(request, file);
+            case Opcode.SETLK -> files.setLock(request, request.longAt(0), lockOf(request), false);
+            case Opcode.SETLKW -> files.setLock(request, request.longAt(0), lockOf(request), true);
+            case Opcode.FALLOCATE -> allocate(request, file);
+            case Opcode.RELEASEDIR -> files.listings().forget(request.longAt(0));
+            // Changes of a directory are durable when they return.
+            case Opcode.RELEASE, Opcode.FSYNCDIR, Opcode.DESTROY -> {}
+            case Opcode.LINK -> throw new Errno(Errno.EPERM);
+            case Opcode.IOCTL -> throw new Errno(Errno.ENOTTY);
+            default -> throw new Errno(Errno.ENOSYS);
+        }
+    }
+
+    /** fuse_init_in */
+    private ByteBuffer initialize(FuseRequest request) {
+        if (request.intAt(0) != MAJOR || request.intAt(4) < MIN_MINOR) {
+            mount.warnings().accept("this kernel's FUSE is too old; mounts need Linux 4.9 or newer");
+            throw new Errno(Errno.EPROTO);
+        }
+        int wanted = ASYNC_READ | BIG_WRITES | AUTO_INVAL_DATA | DO_READDIRPLUS | ASYNC_DIO | PARALLEL_DIROPS
+                | MAX_PAGES | CACHE_SYMLINKS | HANDLE_KILLPRIV_V2
+                | (mount.hasClusterLocks() ? POSIX_LOCKS | FLOCK_LOCKS : 0);
+        mount.counters().set(Value.KERNEL_MINOR, request.intAt(4));
+        ByteBuffer out = FuseReplies.allocate(64);
+        out.putInt(MAJOR).putInt(MINOR).putInt(request.intAt(8)).putInt(wanted & request.intAt(12));
+        out.putShort(MAX_BACKGROUND).putShort(MAX_BACKGROUND);
+        out.putInt(KernelMounts.MAX_TRANSFER_BYTES).putInt(1);
+        return out.putShort((short) (KernelMounts.MAX_TRANSFER_BYTES / 4096)).clear();
+    }
+
+    private MountInfo describe(FuseRequest request) {
+        return mount.client()
+                .call(request, MountRequest.newBuilder().setDescribe(DescribeCall.getDefaultInstance()))
+                .getInfo();
+    }
+
+    private ByteBuffer entry(Inode inode) {
+        return replies.entry(files.show(inode, false));
+    }
+
+    private ByteBuffer make(FuseRequest request, CreateCall.Builder call) {
+        return entry(files.namespace().create(request, call));
+    }
+
+    private CreateCall.Builder creation(FuseRequest request, int nameOffset, int mode) {
+        int type = mode & Stat.TYPE_MASK;
+        if (type == Stat.BLOCK_DEVICE || type == Stat.CHARACTER_DEVICE) {
+            throw new Errno(Errno.EPERM);
+        }
+        return CreateCall.newBuilder()
+                .setDirectoryId(replies.fileId(request.node()))
+                .setName(request.nameAt(nameOffset))
+                .setMode(mode)
+                .setUid(request.uid())
+                .setGid(request.gid());
+    }
+
+    /** fuse_create_in */
+    private ByteBuffer create(FuseRequest request) {
+        int flags = request.intAt(0);
+        VolumeFiles.Opened opened;
+        try {
+            opened = files.create(request, creation(request, 16, request.intAt(4)), (flags & O_ACCMODE) != 0);
+        } catch (Errno e) {
+            // Another mount was quicker. ESTALE makes the kernel open that file instead, and check its permissions.
+            throw e.number() == Errno.EEXIST && (flags & O_EXCL) == 0 ? new Errno(Errno.ESTALE) : e;
+        }
+        ByteBuffer out = FuseReplies.allocate(FuseReplies.ENTRY_BYTES + 16);
+        return putOpened(replies.putEntry(out, files.show(opened.inode(), false)), opened, flags);
+    }
+
+    /** fuse_open_in. For O_TRUNC the kernel sends SETATTR afterwards, when the name is known to be current. */
+    private ByteBuffer open(FuseRequest request, long file) {
+        int flags = request.intAt(0);
+        return putOpened(FuseReplies.allocate(16), files.open(request, file, (flags & O_ACCMODE) != 0), flags);
+    }
+
+    /** A file that is only written bypasses the page cache. That saves a copy, and the kernel does not split its appends at pages. */
+    private ByteBuffer putOpened(ByteBuffer out, VolumeFiles.Opened opened, int flags) {
+        boolean direct =
+                (flags & O_ACCMODE) == O_WRONLY && mount.counters().get(Value.KERNEL_MINOR) >= COHERENT_DIRECT_IO_MINOR;
+        int openFlags = (direct ? FOPEN_DIRECT_IO : 0) | (opened.keepsPages() ? FOPEN_KEEP_CACHE : 0);
+        return out.putLong(opened.handle()).putInt(openFlags).clear();
+    }
+
+    /** fuse_write_in */
+    private ByteBuffer completeWrite(FuseRequest request) {
+        files.completeWrite(request, request.longAt(0), (request.intAt(20) & WRITE_KILL_SUIDGID) != 0);
+        if ((request.intAt(32) & O_DSYNC) != 0) {
+            files.sync(request, request.longAt(0));
+        }
+        return FuseReplies.allocate(8).putInt(0, request.intAt(16));
+    }
+
+    /** fuse_flush_in */
+    private void flush(FuseRequest request) {
+        if (files.isImpatient(request.longAt(0))) {
+            request.signal();
+        }
+        files.flush(request, request.longAt(0), request.longAt(16));
+    }
+
+    /** fuse_rename_in, fuse_rename2_in */
+    private void rename(FuseRequest request, long directory, int nameOffset, int flags) {
+        if ((flags & ~RENAME_NOREPLACE) != 0) {
+            throw new Errno(Errno.EINVAL);
+        }
+        files.namespace()
+                .move(
+                        request,
+                        MoveCall.newBuilder()
+                                .setFromDirectoryId(directory)
+                                .setFromName(request.nameAt(nameOffset))
+                                .setToDirectoryId(replies.fileId(request.longAt(0)))
+                                .setToName(request.nameAt(request.after(nameOffset)))
+                                .setNoReplace(flags != 0));
+    }
+
+    /** fuse_read_in */
+    private ByteBuffer readDirectory(FuseRequest request, long directory) throws IOException {
+        long handle = request.longAt(0);
+        long offset = request.longAt(8);
+        FuseReplies.Directory out = replies.new Directory(request.intAt(16), files);
+        if (offset == 0) {
+            files.listings().forget(handle);
+            out.add(new byte[] {'.'}, directory, Stat.DIRECTORY, null, 1);
+        }
+        if (offset <= 1) {
+            out.add(new byte[] {'.', '.'}, UNKNOWN_INODE, Stat.DIRECTORY, null, Listings.FIRST_OFFSET);
+        }
+        files.listings().read(request, directory, handle, Math.max(offset, Listings.FIRST_OFFSET), out);
+        return out.bytes();
+    }
+
+    /** fuse_lk_in */
+    private static RangeLock lockOf(FuseRequest request) {
+        return RangeLock.newBuilder()
+                .setOwner(request.longAt(8))
+                .setFirst(request.longAt(16))
+                .setLast(request.longAt(24))
+                .setMode(LOCK_TYPES.get(request.intAt(32)))
+                .setPid(request.intAt(36))
+                .setFlock((request.intAt(40) & LK_FLOCK) != 0)
+                .build();
+    }
+
+    private ByteBuffer testLock(FuseRequest request) {
+        RangeLock conflict = files.testLock(request, request.longAt(0), lockOf(request));
+        ByteBuffer out = FuseReplies.allocate(24).putLong(conflict.getFirst()).putLong(conflict.getLast());
+        return out.putInt(LOCK_TYPES.indexOf(conflict.getMode())).putInt(conflict.getPid()).flip();
+    }
+
+    /** fuse_fallocate_in. No space is reserved, as on other copy-on-write file systems. */
+    private void allocate(FuseRequest request, long file) {
+        files.checkUsable(request.longAt(0));
+        long offset = request.longAt(8);
+        long length = request.longAt(16);
+        switch (request.intAt(24)) {
+            case 0 -> files.changes().grow(request, file, offset + length);
+            case FALLOC_KEEP_SIZE | FALLOC_PUNCH_HOLE -> files.changes().punchHole(request, file, offset, length);
+            default -> throw new Errno(Errno.EOPNOTSUPP);
+        }
+    }
+}

@@ -1,0 +1,218 @@
+package io.moorage.mount.fuse;
+
+import java.nio.ByteBuffer;
+import io.moorage.mount.files.Caller;
+import io.moorage.mount.linux.Errno;
+import io.moorage.mount.linux.FuseDevice;
+import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.budget.WorkerShare;
+import io.moorage.mount.remote.ChangeIds.ChangeId;
+import org.jspecify.annotations.Nullable;
+import org.jspecify.annotations.NullMarked;
+import java.time.Duration;
+import java.util.List;
+import com.google.protobuf.ByteString;
+/**
+ * A request of the kernel. One thread handles it; {@link #signal} and {@link #hasGivenUp} may come from others.
+ *
+ * <p>The kernel reports every signal, also those that programs handle all the time, such as SIGCHLD. Few programs expect EINTR from a
+ * file. So a signal ends a request only when the cluster has been away for 10 s, longer than a failover takes.
+ */
+@NullMarked
+final class FuseRequest implements Caller {
+    static final int HEADER_BYTES = 40;
+
+    /** Marks the id of a request that the kernel sends again. */
+    private static final long RESENT = Long.MIN_VALUE;
+
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    /** A signalled request ends after this time even if other calls are answered. */
+    private static final Duration MAX_PATIENCE = Duration.ofSeconds(60);
+
+    private static final int MAX_NAME_BYTES = 255;
+
+    private final ByteBuffer bytes;
+    private final RequestJournal.Entry entry;
+    private final FuseDevice device;
+    private final MountClient client;
+    private final long receivedAt = System.nanoTime();
+    private volatile boolean signalled;
+    private volatile boolean abandoned;
+    private @Nullable Runnable beforeBlocking;
+    private @Nullable WorkerShare workers;
+    private boolean answered;
+
+    /** The bytes are the header and the arguments, in little-endian order. */
+    FuseRequest(ByteBuffer bytes, RequestJournal.Entry entry, FuseDevice device, MountClient client) {
+        this.bytes = bytes;
+        this.entry = entry;
+        this.device = device;
+        this.client = client;
+    }
+
+    static long idOf(long unique) {
+        return unique & ~RESENT;
+    }
+
+    @Override
+    public long id() {
+        return idOf(bytes.getLong(8));
+    }
+
+    int opcode() {
+        return bytes.getInt(4);
+    }
+
+    long node() {
+        return bytes.getLong(16);
+    }
+
+    int uid() {
+        return bytes.getInt(24);
+    }
+
+    int gid() {
+        return bytes.getInt(28);
+    }
+
+    ByteBuffer bytes() {
+return bytes;
+}
+
+/** Whether all its bytes are here. The journal stores only the start of a long request. */
+    boolean isWhole() {
+        return bytes.getInt(0) == bytes.limit();
+    }
+
+    /** Returns an argument by its offset in the structure that follows the header. */
+    int intAt(int offset) {
+        return bytes.getInt(HEADER_BYTES + offset);
+    }
+
+    long longAt(int offset) {
+        return bytes.getLong(HEADER_BYTES + offset);
+    }
+
+    ByteString bytesAt(int offset, int length) {
+        return ByteString.copyFrom(bytes.slice(HEADER_BYTES + offset, length));
+    }
+
+    /** Returns a C string, without its terminator. */
+    ByteString textAt(int offset) {
+        int length = 0;
+        while (bytes.get(HEADER_BYTES + offset + length) != 0) {
+            length++;
+        }
+        return bytesAt(offset, length);
+    }
+
+    /** Returns the offset of what follows a C string. */
+    int after(int textOffset) {
+        return textOffset + textAt(textOffset).size() + 1;
+    }
+
+    /** Returns a name, or fails if no file can have it. */
+    String nameAt(int offset) {
+        ByteString name = textAt(offset);
+        if (name.size() > MAX_NAME_BYTES) {
+            throw new Errno(Errno.ENAMETOOLONG);
+        }
+        if (!name.isValidUtf8()) {
+            // The kernel creates a file only after its lookup has failed with ENOENT.
+            throw new Errno(opcode() == Opcode.LOOKUP ? Errno.ENOENT : Errno.EILSEQ);
+        }
+        return name.toStringUtf8();
+    }
+
+    void reply(int errno, ByteBuffer body) {
+        if (!answered) {
+            answered = true;
+            device.reply(bytes.getLong(8), errno, body);
+            entry.remove();
+        }
+    }
+
+    void reply(List<ByteBuffer> directParts) {
+        if (!answered) {
+            answered = true;
+            device.reply(bytes.getLong(8), directParts);
+            entry.remove();
+        }
+    }
+
+    boolean isAnswered() {
+        return answered;
+    }
+
+    boolean isSpooled() {
+        return entry.isSpooled();
+    }
+
+    @Override
+    public void markSpooled() {
+        entry.markSpooled();
+    }
+
+    @Override
+    public boolean isResent() {
+        return entry.isInherited();
+    }
+
+    @Override
+    public ChangeId changeId() {
+        return entry.changeId();
+    }
+
+    void signal() {
+        signalled = true;
+    }
+
+    @Override
+    public boolean isSignalled() {
+        return signalled;
+    }
+
+    /** The kernel no longer waits for the answer. */
+    void abandon() {
+        abandoned = true;
+    }
+
+    @Override
+    public boolean hasGivenUp() {
+        if (!signalled || abandoned) {
+            return abandoned;
+        }
+        long now = System.nanoTime();
+        return client.failingFor().compareTo(PATIENCE) > 0
+                || now - Math.max(receivedAt, client.lastProgress()) > PATIENCE.toNanos()
+                || now - receivedAt > MAX_PATIENCE.toNanos();
+    }
+
+    /** Notes that the handling thread counts as a worker, and what it must do before it first blocks. */
+    void runAs(WorkerShare share, @Nullable Runnable handOver) {
+        workers = share;
+        beforeBlocking = handOver;
+    }
+
+    @Override
+    public void willBlock() {
+        Runnable handOver = beforeBlocking;
+        beforeBlocking = null;
+        if (handOver != null) {
+            handOver.run();
+        }
+    }
+
+    boolean hasHandedOver() {
+        return beforeBlocking == null;
+    }
+
+    @Override
+    public void leaveWorkers() {
+        if (workers != null) {
+            workers.leave();
+            workers = null;
+        }
+    }
+}

@@ -1,0 +1,241 @@
+package io.moorage.mount.fuse;
+
+import java.util.ArrayList;
+import io.moorage.mount.budget.BufferPool;
+import java.nio.ByteBuffer;
+import java.util.concurrent.ConcurrentHashMap;
+import io.moorage.mount.linux.Errno;
+import io.moorage.mount.linux.FuseDevice;
+import java.io.IOException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.Map;
+import io.moorage.mount.files.MountContext;
+import io.moorage.protocol.Reasons;
+import java.util.concurrent.TimeUnit;
+import io.moorage.mount.files.VolumeFiles;
+import io.moorage.mount.budget.WorkerShare;
+import io.moorage.mount.state.MountCounters.Value;
+import org.jspecify.annotations.Nullable;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.List;
+import java.nio.ByteOrder;
+/**
+ * Reads the requests of one mount, and finds threads for them.
+ *
+ * <p>One thread at a time is the reader. It handles each request itself, and most need no wait. Before it blocks, it starts the next
+ * reader. When the mount has its share of blocked threads, requests are queued, and reading continues: an interrupt must get through.
+ */
+@NullMarked
+final class RequestLoop {
+    private static final Logger LOG = LoggerFactory.getLogger(RequestLoop.class);
+    private static final int MAX_WORKERS = 64;
+
+    /** The kernel sends requests again at once. An entry that is left after this time belongs to one that was answered. */
+    private static final long INHERITANCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** Ids are even. A request that was read, but not stored, has one near the last stored id. */
+    private static final int NEARBY_IDS = 4096;
+
+    /** For tests: behave as on a kernel before 6.9. */
+    private static final boolean WITHOUT_RESEND = Boolean.getBoolean("moorage.mount.withoutResend");
+
+    private final MountContext mount;
+    private final FuseDevice device;
+    private final FuseCalls calls;
+    private final RequestJournal journal;
+    private final WorkerShare workers;
+    private final Runnable onDisconnect;
+    private final Map<Long, FuseRequest> inFlight = new ConcurrentHashMap<>();
+    private final Map<FuseRequest, Runnable> queued = new ConcurrentHashMap<>();
+    private final long startedAt = System.nanoTime();
+    private volatile boolean stopping;
+    private volatile boolean reading;
+
+    /** The last argument runs when the file system is gone, and may block. */
+    RequestLoop(MountContext mount, FuseDevice device, VolumeFiles files, Runnable onDisconnect) throws IOException {
+        this.mount = mount;
+        this.device = device;
+        this.calls = new FuseCalls(mount, files);
+        this.journal = new RequestJournal(mount.directory(), mount.ids(), files::wasSpooled);
+        this.workers = mount.budget().newShare(MAX_WORKERS);
+        this.onDisconnect = onDisconnect;
+    }
+
+    /** Starts reading, after it has taken over the requests that an earlier daemon has not answered. */
+    void start() {
+        if (WITHOUT_RESEND || !device.resend()) {
+            replayJournal();
+        }
+        reading = true;
+        mount.budget().threads().execute(this::read);
+    }
+
+    /** Without the kernel's help, a request whose bytes were not stored can only be failed. Unknown ids do no harm. */
+    private void replayJournal() {
+        List<FuseRequest> stored = new ArrayList<>();
+        for (RequestJournal.Entry entry = journal.takeInherited(); entry != null; entry = journal.takeInherited()) {
+            FuseRequest request = new FuseRequest(entry.stored(), entry, device, mount.client());
+            inFlight.put(request.id(), request);
+            stored.add(request);
+        }
+        long last = mount.counters().get(Value.LAST_REQUEST);
+        for (long id = Math.max(1, last - NEARBY_IDS); last != 0 && id <= last + NEARBY_IDS; id++) {
+            if (id % 2 == 0 && !inFlight.containsKey(id)) {
+                device.reply(id, Errno.EIO, FuseReplies.EMPTY);
+            }
+        }
+        for (FuseRequest request : stored) {
+            if (request.isWhole() || request.isSpooled()) {
+                attempt(request, () -> calls.begin(request, request.bytes()));
+            } else {
+                request.reply(Errno.EIO, FuseReplies.EMPTY);
+            }
+            enqueue(request);
+        }
+    }
+
+    private void read() {
+        BufferPool buffers = mount.budget().requests();
+        while (!stopping) {
+            device.awaitRequest();
+            if (journal.isFull() && !journal.hasInherited()) {
+                mount.background().sleep(1);
+                continue;
+            }
+            ByteBuffer buffer = buffers.take(() -> false);
+            FuseRequest request;
+            int length;
+            try {
+                length = stopping ? 0 : device.read(buffer);
+                request = length > 0 ? admit(buffer.limit(length).order(ByteOrder.LITTLE_ENDIAN)) : null;
+            } finally {
+                buffers.give(buffer);
+            }
+            if (length < 0) {
+                reading = false;
+                inFlight.values().forEach(FuseRequest::abandon);
+                onDisconnect.run();
+                return;
+            }
+            if (request != null && !handleAsReader(request)) {
+                return;
+            }
+        }
+        reading = false;
+    }
+
+    /** Returns whether this thread is still the reader. */
+    private boolean handleAsReader(FuseRequest request) {
+        if (!workers.tryEnter()) {
+            enqueue(request);
+            return true;
+        }
+        request.runAs(workers, () -> mount.budget().threads().execute(this::read));
+        handle(request);
+        return !request.hasHandedOver();
+    }
+
+    /** Does what needs the buffer, or the order of arrival. Returns the request if it needs an answer. */
+    private @Nullable FuseRequest admit(ByteBuffer message) {
+        int opcode = message.getInt(4);
+        long id = FuseRequest.idOf(message.getLong(8));
+        if (opcode == Opcode.INTERRUPT) {
+            FuseRequest target = inFlight.get(FuseRequest.idOf(message.getLong(FuseRequest.HEADER_BYTES)));
+            if (target != null) {
+                target.signal();
+            }
+            return null;
+        }
+        mount.counters().set(Value.LAST_REQUEST, id);
+        if (opcode == Opcode.FORGET || opcode == Opcode.BATCH_FORGET) {
+            // Node ids are file ids, so the daemon keeps nothing for the kernel's sake.
+            return null;
+        }
+        int length = opcode == Opcode.WRITE ? FuseCalls.WRITE_DATA_OFFSET : message.limit();
+        ByteBuffer own = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN).put(0, message, 0, length);
+        RequestJournal.Entry entry = journal.add(id, own);
+        while (entry == null) {
+            forgetInherited();
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+            entry = journal.add(id, own);
+        }
+        FuseRequest request = new FuseRequest(own, entry, device, mount.client());
+        inFlight.put(id, request);
+        attempt(request, () -> calls.begin(request, message));
+        return request;
+    }
+
+    private void enqueue(FuseRequest request) {
+        Runnable task = () -> {
+            queued.remove(request);
+            request.runAs(workers, null);
+            handle(request);
+        };
+        queued.put(request, task);
+        workers.enterAndRun(task);
+    }
+
+    private void handle(FuseRequest request) {
+        try {
+            if (!request.isAnswered()) {
+                attempt(request, () -> request.reply(0, calls.answer(request)));
+            }
+        } finally {
+            inFlight.remove(request.id());
+            request.leaveWorkers();
+        }
+    }
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    /** Runs a step of a request, and answers the request if the step fails. */
+    private void attempt(FuseRequest request, Step step) {
+        try {
+            step.run();
+        } catch (Errno e) {
+            LOG.debug("Request {} on node {}: errno {} {}", request.opcode(), request.node(), e.number(), e.reason());
+            request.reply(e.number(), FuseReplies.EMPTY);
+        } catch (IOException | RuntimeException e) {
+            LOG.error("Request {} on node {} has failed", request.opcode(), request.node(), e);
+            mount.warnings().accept("a call has failed with an I/O error: " + Reasons.of(e));
+            request.reply(Errno.EIO, FuseReplies.EMPTY);
+        }
+    }
+
+    /** Ends queued requests that were interrupted. They need no thread, because their first wait fails. */
+    void tick() {
+        queued.forEach((request, task) -> {
+            if (request.hasGivenUp() && workers.withdraw(task)) {
+                queued.remove(request);
+                handle(request);
+            }
+        });
+        if (System.nanoTime() - startedAt > INHERITANCE_NANOS) {
+            forgetInherited();
+        }
+    }
+
+    private void forgetInherited() {
+        for (RequestJournal.Entry entry = journal.takeInherited(); entry != null; entry = journal.takeInherited()) {
+            entry.remove();
+        }
+    }
+
+    boolean isReading() {
+        return reading;
+    }
+
+    void stopReading() {
+        stopping = true;
+        device.stopWaiting();
+    }
+
+    /** Whether nothing is in flight but waits for locks, which the next daemon continues. */
+    boolean isQuiet() {
+        return !reading && inFlight.values().stream().allMatch(request -> request.opcode() == Opcode.SETLKW);
+    }
+}

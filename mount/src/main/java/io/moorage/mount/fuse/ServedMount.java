@@ -1,0 +1,149 @@
+package io.moorage.mount.fuse;
+
+import io.moorage.mount.remote.ChangeIds;
+import java.util.function.Consumer;
+import io.moorage.mount.control.ControlMessage;
+import io.moorage.mount.budget.DaemonBudget;
+import io.moorage.mount.linux.Descriptor;
+import io.moorage.mount.linux.Errno;
+import io.moorage.mount.linux.FuseDevice;
+import java.io.IOException;
+import io.moorage.mount.files.MetadataCache;
+import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.files.MountContext;
+import io.moorage.mount.state.MountCounters;
+import io.moorage.mount.control.MountFacts;
+import io.moorage.mount.remote.MountLease;
+import io.moorage.mount.control.MountSettings;
+import io.moorage.mount.control.MountStatus;
+import io.moorage.mount.files.VolumeFiles;
+import io.moorage.mount.remote.Waiter;
+import io.moorage.mount.state.MountCounters.Value;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.time.Duration;
+import java.nio.file.Path;
+import java.nio.file.Files;
+/** One mount in a daemon, from the arrival of its descriptor until its last bytes are sent. Thread-safe. */
+@NullMarked
+public final class ServedMount {
+    private static final Logger LOG = LoggerFactory.getLogger(ServedMount.class);
+
+    /** A session that cannot be closed in this time expires by itself. */
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+
+    private final Descriptor connection;
+    private final FuseDevice device;
+    private final MountContext mount;
+    private final VolumeFiles files;
+    private final RequestLoop requests;
+    private final Runnable onEnd;
+    private volatile MountSettings settings;
+    private volatile boolean ended;
+
+    /**
+     * Reads the state that an earlier daemon has left in a directory, if any.
+     *
+     * @param onEnd runs when the file system is gone and the directory is no longer needed
+     */
+    public ServedMount(
+            ControlMessage offer,
+            Path directory,
+            DaemonBudget budget,
+            MetadataCache cache,
+            Consumer<String> warnings,
+            Runnable onEnd)
+            throws IOException {
+        this.settings = offer.settings();
+        this.connection = offer.descriptor();
+        this.onEnd = onEnd;
+        MountFacts facts = offer.facts();
+        MountCounters counters = new MountCounters(Files.createDirectories(directory));
+        MountClient client = new MountClient(settings, facts.stateVersion(), () -> counters.get(Value.SESSION), budget.responses(), warnings);
+        ChangeIds ids = new ChangeIds(facts.incarnation(), counters);
+        FuseDevice opened = new FuseDevice(connection);
+        device = opened;
+        mount = new MountContext(
+                settings,
+                facts,
+                directory,
+                budget,
+                counters,
+                client,
+                ids,
+                new MountLease(client, ids, counters, warnings),
+                () -> ended,
+                fileId -> opened.expireAttributes(FuseReplies.nodeOf(fileId, facts.rootId())),
+                warnings);
+        try {
+            files = new VolumeFiles(mount, cache);
+            requests = new RequestLoop(mount, device, files, this::finish);
+        } catch (IOException | RuntimeException e) {
+            device.close();
+            throw e;
+        }
+    }
+
+    public void start() {
+        requests.start();
+        files.start();
+    }
+
+    /** Takes the access and the labels of newer settings. */
+    public void update(MountSettings newer) {
+        settings = newer;
+        mount.client().setAccess(newer.access());
+    }
+
+    /** Adds what a new holder needs to a message. */
+    public ControlMessage handOver(ControlMessage message) {
+        return message.with(settings).with(mount.facts()).with(connection);
+    }
+
+    public MountStatus status() {
+        boolean served = requests.isReading() && mount.counters().get(Value.KERNEL_MINOR) != 0;
+        return new MountStatus(
+                served,
+                served ? mount.client().problem() : "the kernel is not connected to the daemon",
+                files.unsentBytes(),
+                mount.facts().readOnlyReason());
+    }
+
+    /** Must be called a few times a second. Never waits for the cluster. */
+    public void tick() {
+        mount.client().tick();
+        mount.lease().tick(mount.budget().threads(), mount.background());
+        files.tick();
+        requests.tick();
+    }
+
+    /** Leaves further requests to the next daemon. */
+    public void stopReading() {
+        requests.stopReading();
+    }
+
+    /** Whether the next daemon would have no request to repeat, except waits for locks. */
+    public boolean isQuiet() {
+        return requests.isQuiet();
+    }
+
+    private void finish() {
+        try {
+            files.drain(mount.background());
+            mount.lease().close(Waiter.upTo(CLOSE_TIMEOUT));
+        } catch (Errno e) {
+            LOG.info("The session of {} was not closed, and will expire: {}", settings.path(), e.reason());
+        }
+        ended = true;
+        mount.client().tick();
+        mount.client().closeIdle(0);
+        try {
+            files.close();
+        } catch (IOException e) {
+            LOG.warn("Cannot close the files of {}", mount.directory(), e);
+        }
+        onEnd.run();
+        device.close();
+    }
+}

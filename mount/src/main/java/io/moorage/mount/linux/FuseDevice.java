@@ -1,0 +1,125 @@
+package io.moorage.mount.linux;
+
+import java.nio.ByteBuffer;
+import java.io.IOException;
+import java.lang.ref.Reference;
+import java.util.concurrent.locks.StampedLock;
+import org.jspecify.annotations.NullMarked;
+import com.sun.jna.Native;
+import com.sun.jna.Pointer;
+import java.util.List;
+import java.nio.ByteOrder;
+/** Reads and writes the messages of a FUSE connection. One thread at a time reads; any thread may write. */
+@NullMarked
+public final class FuseDevice implements AutoCloseable {
+    private static final int HEADER_BYTES = 16;
+    private static final int NOTIFY_INVAL_INODE = 2;
+    private static final int NOTIFY_RESEND = 7;
+    private static final ThreadLocal<ByteBuffer> HEADER =
+            ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN));
+
+    private final Descriptor connection;
+    private final Descriptor stop;
+    /** Keeps the number of the descriptor from being closed, and given to another mount, under a late reply. */
+    private final StampedLock use = new StampedLock();
+
+    /** Takes over the descriptor. */
+    public FuseDevice(Descriptor connection) throws IOException {
+        this.connection = connection;
+        Libc.check(Libc.fcntl(connection.number(), Libc.F_SETFL, Libc.O_NONBLOCK), "use /dev/fuse");
+        stop = new Descriptor(Libc.check(Libc.eventfd(0, Libc.O_CLOEXEC), "create an eventfd"));
+    }
+
+    /** Waits until {@link #read} has something to return, or {@link #stopWaiting} was called. */
+    public void awaitRequest() {
+        Libc.await(-1, connection.number(), stop.number());
+    }
+
+    /** Makes {@link #awaitRequest} return at once from now on. */
+    public void stopWaiting() {
+        synchronized (stop) {
+            Libc.write(stop.number(), new byte[] {1, 0, 0, 0, 0, 0, 0, 0}, Long.BYTES);
+        }
+    }
+
+    /**
+     * Reads a request to the start of a direct buffer. Its pages must be resident: the kernel fails the request if the process is killed
+     * during a page fault.
+     *
+     * @return its length; 0 if there is none; -1 if the file system is gone
+     */
+    public int read(ByteBuffer buffer) {
+        int length = (int) Libc.read(connection.number(), address(buffer), buffer.capacity());
+        Reference.reachabilityFence(buffer);
+        if (length >= 0) {
+            return length;
+        }
+        return connection.isDisconnected() ? -1 : 0;
+    }
+
+    /** Answers a request. One that the kernel does not wait for is ignored. */
+    public void reply(long unique, int errno, ByteBuffer body) {
+        write(unique, -errno, body);
+    }
+
+    /** Answers a request with the remaining bytes of direct buffers. */
+    public void reply(long unique, List<ByteBuffer> parts) {
+        long[] vector = new long[2 * parts.size() + 2];
+        int length = HEADER_BYTES;
+        for (int i = 0; i < parts.size(); i++) {
+            ByteBuffer part = parts.get(i);
+            vector[2 * i + 2] = address(part) + part.position();
+            vector[2 * i + 3] = part.remaining();
+            length += part.remaining();
+        }
+        vector[0] = address(HEADER.get().putInt(0, length).putInt(4, 0).putLong(8, unique));
+        vector[1] = HEADER_BYTES;
+        long stamp = use.readLock();
+        try {
+            Libc.writev(connection.number(), vector, parts.size() + 1);
+            Reference.reachabilityFence(parts);
+        } finally {
+            use.unlockRead(stamp);
+        }
+    }
+
+    /**
+     * Makes the kernel ask for the attributes of a node before it next uses them.
+     *
+     * <p>The notifications that drop pages or names are not offered. They wait, uninterruptibly, for locks that unanswered requests hold.
+     * A daemon that is killed meanwhile can never exit, so no successor would start and answer these requests.
+     */
+    public void expireAttributes(long node) {
+        ByteBuffer body = ByteBuffer.allocate(24).order(ByteOrder.LITTLE_ENDIAN);
+        write(0, NOTIFY_INVAL_INODE, body.putLong(0, node).putLong(8, -1));
+    }
+
+    /** Asks the kernel to send all unanswered requests again. Returns false if it cannot, as before Linux 6.9. */
+    public boolean resend() {
+        return write(0, NOTIFY_RESEND, ByteBuffer.allocate(0));
+    }
+
+    private boolean write(long unique, int code, ByteBuffer body) {
+        int length = HEADER_BYTES + body.remaining();
+        ByteBuffer message = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+        message.putInt(length).putInt(code).putLong(unique).put(body.duplicate());
+        long stamp = use.readLock();
+        try {
+            return Libc.write(connection.number(), message.array(), length) >= 0;
+        } finally {
+            use.unlockRead(stamp);
+        }
+    }
+
+    private static long address(ByteBuffer direct) {
+        return Pointer.nativeValue(Native.getDirectBufferPointer(direct));
+    }
+
+    @Override
+    public void close() {
+        long stamp = use.writeLock();
+        connection.close();
+        use.unlockWrite(stamp);
+        stop.close();
+    }
+}

@@ -1,0 +1,151 @@
+package io.moorage.mount.remote;
+
+import io.moorage.protocol.v1.CloseSessionCall;
+import java.util.function.Consumer;
+import io.moorage.mount.linux.Errno;
+import java.util.concurrent.Executor;
+import io.moorage.mount.state.MountCounters;
+import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.OpenSessionCall;
+import io.moorage.api.s3.body.Payload;
+import io.moorage.protocol.v1.RenewSessionCall;
+import io.moorage.mount.remote.ChangeIds.ChangeId;
+import io.moorage.mount.state.MountCounters.Value;
+import org.jspecify.annotations.Nullable;
+import org.jspecify.annotations.NullMarked;
+import java.time.Duration;
+/**
+ * The session of a mount, and the changes that are sent under it. Thread-safe.
+ *
+ * <p>The first change opens it. It ends in the cluster 90 s after its last renewal, which frees its locks and its unlinked files. Changes
+ * under it then fail with EIO, and later ones open a new session.
+ */
+@NullMarked
+public final class MountLease {
+    private static final int TTL_MS = 90_000;
+    private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(10);
+
+    private final MountClient client;
+    private final ChangeIds ids;
+    private final MountCounters counters;
+    private final Consumer<String> warnings;
+    private Runnable onLoss = () -> {};
+    private boolean opening;
+    private boolean renewing;
+    private long renewedAt = System.nanoTime() - RENEWAL_INTERVAL.toNanos();
+
+    public MountLease(MountClient client, ChangeIds ids, MountCounters counters, Consumer<String> warnings) {
+        this.client = client;
+        this.ids = ids;
+        this.counters = counters;
+        this.warnings = warnings;
+    }
+
+    /** Sets what runs when a session is lost, before any thread can see its successor. It must not block. */
+    public synchronized void onLoss(Runnable fence) {
+        onLoss = fence;
+    }
+
+    /** Returns the session; 0 if there is none. */
+    public long current() {
+        return counters.get(Value.SESSION);
+    }
+
+    /** Returns the session, after opening one if there is none. */
+    public long open(Waiter waiter) {
+        synchronized (this) {
+            waiter.await(this, () -> !opening);
+            if (current() != 0) {
+                return current();
+            }
+            opening = true;
+        }
+        ChangeId id = ids.take();
+        try {
+            MountRequest.Builder request = MountRequest.newBuilder()
+                    .setRequest(ids.toRequestId(id))
+                    .setOpenSession(OpenSessionCall.newBuilder().setTtlMs(TTL_MS));
+            long session = client.call(waiter, request).getInfo().getSession();
+            counters.set(Value.SESSION, session);
+            return session;
+        } finally {
+            ids.release(id);
+            synchronized (this) {
+                opening = false;
+                notifyAll();
+            }
+        }
+    }
+
+    /** Sends a change under a session and an idempotency key. */
+    public MountResponse change(
+            Waiter waiter,
+            long session,
+            ChangeId id,
+            MountRequest.Builder request,
+            MountClient.@Nullable Payload payload) {
+        return send(waiter, session, request.setRequest(ids.toRequestId(id)), payload);
+    }
+
+    /** Sends a change that a later daemon may repeat without harm. */
+    public MountResponse change(Waiter waiter, long session, MountRequest.Builder request) {
+        ChangeId id = ids.take();
+        try {
+            return change(waiter, session, id, request, null);
+        } finally {
+            ids.release(id);
+        }
+    }
+
+    private MountResponse send(
+            Waiter waiter, long session, MountRequest.Builder request, MountClient.@Nullable Payload payload) {
+        MountResponse response = client.exchange(waiter, request.setSession(session), payload, (answer, body) -> {});
+        if (response.getError() == MountError.MOUNT_ERROR_SESSION_LOST) {
+            lose(session);
+        }
+        return RemoteErrors.check(response, warnings);
+    }
+
+    private synchronized void lose(long session) {
+        if (current() == session) {
+            onLoss.run();
+            counters.set(Value.SESSION, 0);
+            warnings.accept("the mount has lost its lease, and with it its locks and unsent writes; "
+                    + "programs that had any get I/O errors, and must open their files again");
+        }
+    }
+
+    /** Starts a renewal if one is due. */
+    public synchronized void tick(Executor threads, Waiter background) {
+        long session = current();
+        if (session == 0 || renewing || System.nanoTime() - renewedAt < RENEWAL_INTERVAL.toNanos()) {
+            return;
+        }
+        renewing = true;
+        renewedAt = System.nanoTime();
+        // A new attempt gets a new connection, perhaps to another server.
+        Waiter attempt = Waiter.upTo(RENEWAL_INTERVAL);
+        threads.execute(() -> renew(() -> background.hasGivenUp() || attempt.hasGivenUp(), session));
+    }
+
+    private void renew(Waiter waiter, long session) {
+        try {
+            send(waiter, session, MountRequest.newBuilder().setRenewSession(RenewSessionCall.getDefaultInstance()), null);
+        } catch (Errno e) {
+            // The client has reported the reason, and the next tick tries again.
+        } finally {
+            synchronized (this) {
+                renewing = false;
+            }
+        }
+    }
+
+    /** Ends the session, if there is one. */
+    public void close(Waiter waiter) {
+        if (current() != 0) {
+            change(waiter, current(), MountRequest.newBuilder().setCloseSession(CloseSessionCall.getDefaultInstance()));
+        }
+    }
+}

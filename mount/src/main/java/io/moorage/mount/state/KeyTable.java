@@ -1,0 +1,74 @@
+package io.moorage.mount.state;
+
+import java.nio.ByteBuffer;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.Optional;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.NullMarked;
+import java.nio.file.Path;
+/**
+ * Maps file ids to keys in a mount of an earlier state, where the cluster knows files only by key, and the kernel only by id. It is a
+ * chained hash table in a file, and grows by the files that are visited. Thread-safe.
+ *
+ * <p>The file starts with the position of each bucket's newest record. A record has the position of the next one, the id, and the key.
+ */
+@NullMarked
+public final class KeyTable implements Closeable {
+    private static final int BUCKETS = 1 << 20;
+
+    private final RandomAccessFile file;
+
+    public KeyTable(Path path) throws IOException {
+        file = new RandomAccessFile(path.toFile(), "rw");
+        file.setLength(Math.max(file.length(), (long) BUCKETS * Long.BYTES));
+    }
+
+    public synchronized Optional<String> get(long id) throws IOException {
+        for (long position = read(bucket(id), Long.BYTES).getLong(); position != 0; ) {
+            ByteBuffer head = read(position, 20);
+            if (head.getLong(8) == id) {
+                return Optional.of(StandardCharsets.UTF_8
+                        .decode(read(position + 20, head.getInt(16)))
+                        .toString());
+            }
+            position = head.getLong(0);
+        }
+        return Optional.empty();
+    }
+
+    public synchronized void put(long id, String key) throws IOException {
+        if (get(id).isPresent()) {
+            return;
+        }
+        byte[] text = key.getBytes(StandardCharsets.UTF_8);
+        long next = read(bucket(id), Long.BYTES).getLong();
+        long position = file.length();
+        file.seek(position);
+        file.write(ByteBuffer.allocate(20 + text.length)
+                .putLong(next)
+                .putLong(id)
+                .putInt(text.length)
+                .put(text)
+                .array());
+        file.seek(bucket(id));
+        file.write(ByteBuffer.allocate(Long.BYTES).putLong(position).array());
+    }
+
+    private static long bucket(long id) {
+        return (long) Math.floorMod(Long.hashCode(id), BUCKETS) * Long.BYTES;
+    }
+
+    private ByteBuffer read(long position, int length) throws IOException {
+        byte[] bytes = new byte[length];
+        file.seek(position);
+        file.readFully(bytes);
+        return ByteBuffer.wrap(bytes);
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        file.close();
+    }
+}

@@ -1,0 +1,52 @@
+package io.moorage.mount.state;
+
+import java.nio.ByteBuffer;
+import java.io.IOException;
+import org.jspecify.annotations.NullMarked;
+import java.nio.file.Path;
+/** The single values of a mount that its next daemon needs. Thread-safe. */
+@NullMarked
+public final class MountCounters {
+    /** Of all files in the directory of a mount. */
+    private static final long FORMAT = 1;
+
+    /** New values go at the end: the order is stored. */
+    public enum Value {
+        FORMAT,
+        /** The last number that was given to a change or a batch. */
+        SEQUENCE,
+        /** The lease at the cluster; 0 if there is none. */
+        SESSION,
+        /** The kernel's minor version of the FUSE protocol; 0 until it has sent INIT. */
+        KERNEL_MINOR,
+        /** The kernel's id of the request that was read last. */
+        LAST_REQUEST
+    }
+
+    private final ByteBuffer bytes;
+
+    public MountCounters(Path directory) throws IOException {
+        bytes = SlotFile.map(directory.resolve("counters"), 256);
+        if (get(Value.FORMAT) > FORMAT) {
+            throw new IOException("a newer release has written " + directory + "; run that release, or mount again");
+        }
+        set(Value.FORMAT, FORMAT);
+    }
+
+    @SuppressWarnings("EnumOrdinal")
+    public synchronized long get(Value value) {
+        return bytes.getLong(value.ordinal() * Long.BYTES);
+    }
+
+    @SuppressWarnings("EnumOrdinal")
+    public synchronized void set(Value value, long number) {
+        bytes.putLong(value.ordinal() * Long.BYTES, number);
+    }
+
+    /** Returns 1, 2, 3 and so on, across all daemons of the mount. */
+    public synchronized long nextSequence() {
+        long next = get(Value.SEQUENCE) + 1;
+        set(Value.SEQUENCE, next);
+        return next;
+    }
+}
