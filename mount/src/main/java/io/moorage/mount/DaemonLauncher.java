@@ -61,14 +61,14 @@ public final class DaemonLauncher {
     }
 
     /** Starts a daemon unless one runs, or was started less than a second ago. Returns whether it has. */
-public synchronized boolean ensureRunning() throws IOException {
-if ((process != null && process.isAlive()) || System.nanoTime() - startedAt < MIN_START_INTERVAL_NANOS) {
-return false;
-}
-startedAt = System.nanoTime();
-process = command.start();
-return true;
-}
+    public synchronized boolean ensureRunning() throws IOException {
+        if ((process != null && process.isAlive()) || System.nanoTime() - startedAt < MIN_START_INTERVAL_NANOS) {
+            return false;
+        }
+        startedAt = System.nanoTime();
+        process = command.start();
+        return true;
+    }
 
     /** Returns the daemon that was started last, which may have ended. */
     public synchronized Optional<Process> process() {

@@ -1,18 +1,19 @@
 package io.moorage.mount;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.moorage.mount.control.ControlMessage;
+import io.moorage.mount.linux.UnixSocket;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import io.moorage.mount.control.ControlMessage;
-import java.io.IOException;
-import java.util.Set;
-import io.moorage.mount.linux.UnixSocket;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
-import java.time.Duration;
-import java.nio.file.Path;
+
 /** Tells the connected holders what happens to the mounts of a daemon. Thread-safe. */
 @NullMarked
 final class HolderEvents {

@@ -1,43 +1,44 @@
 package io.moorage.mount;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import io.moorage.mount.control.ControlMessage;
-import io.moorage.mount.budget.DaemonBudget;
-import io.moorage.protocol.v1.DescribeCall;
-import io.moorage.mount.linux.Descriptor;
-import io.moorage.mount.linux.Errno;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.io.IOException;
-import io.moorage.mount.linux.KernelMounts;
-import java.util.concurrent.locks.LockSupport;
-import java.util.Map;
-import io.moorage.mount.files.MetadataCache;
-import io.moorage.mount.remote.MountClient;
-import io.moorage.mount.control.MountException;
-import io.moorage.protocol.v1.MountInfo;
-import io.moorage.protocol.v1.MountRequest;
-import io.moorage.mount.control.MountSettings;
-import java.util.Queue;
-import io.moorage.protocol.Reasons;
-import io.moorage.mount.fuse.ServedMount;
-import java.util.Set;
-import java.nio.file.StandardOpenOption;
-import java.util.stream.Stream;
-import java.util.concurrent.TimeUnit;
-import io.moorage.mount.linux.UnixSocket;
-import io.moorage.mount.remote.Waiter;
-import io.moorage.mount.control.MountException.Kind;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import io.moorage.mount.budget.DaemonBudget;
+import io.moorage.mount.control.ControlMessage;
+import io.moorage.mount.control.MountException;
+import io.moorage.mount.control.MountException.Kind;
+import io.moorage.mount.control.MountSettings;
+import io.moorage.mount.files.MetadataCache;
+import io.moorage.mount.fuse.ServedMount;
+import io.moorage.mount.linux.Descriptor;
+import io.moorage.mount.linux.Errno;
+import io.moorage.mount.linux.KernelMounts;
+import io.moorage.mount.linux.UnixSocket;
+import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.remote.Waiter;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.v1.DescribeCall;
+import io.moorage.protocol.v1.MountInfo;
+import io.moorage.protocol.v1.MountRequest;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import java.time.Duration;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.util.List;
+
 /**
  * Serves the mounts that holders offer at the socket of its state directory, within one {@link DaemonBudget}. Thread-safe.
  *
@@ -84,7 +85,10 @@ public final class MountDaemon implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(daemon::close));
         Waiter firstHolder = Waiter.upTo(REQUEST_TIMEOUT);
         Waiter forever = () -> false;
-        while (!isChild || daemon.mountCount() > 0 || daemon.events.hasHolder() || !(daemon.exchanged || firstHolder.hasGivenUp())) {
+        while (!isChild
+                || daemon.mountCount() > 0
+                || daemon.events.hasHolder()
+                || !(daemon.exchanged || firstHolder.hasGivenUp())) {
             forever.sleep(TICK_MS);
         }
     }
@@ -92,7 +96,8 @@ public final class MountDaemon implements AutoCloseable {
     /** Starts a daemon, after waiting for the end of the process that has the state directory. */
     public static MountDaemon start(Path stateDirectory) throws IOException {
         ControlMessage.createStateDirectory(stateDirectory);
-        LOCKS.add(FileChannel.open(stateDirectory.resolve("daemon.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)
+        LOCKS.add(FileChannel.open(
+                        stateDirectory.resolve("daemon.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)
                 .lock());
         MountDaemon daemon = new MountDaemon(stateDirectory);
         daemon.budget.threads().execute(daemon::acceptRequests);
@@ -171,7 +176,8 @@ public final class MountDaemon implements AutoCloseable {
             case ControlMessage.FETCH -> find(request.text()).handOver(ok);
             case ControlMessage.STATUS -> ok.with(find(request.text()).status());
             case ControlMessage.PRUNE -> prune(request.words());
-            default -> throw new MountException(Kind.INVALID, "the daemon is too old for '" + request.type() + "'; update it");
+            default ->
+                throw new MountException(Kind.INVALID, "the daemon is too old for '" + request.type() + "'; update it");
         }
         return ok;
     }
@@ -189,13 +195,17 @@ public final class MountDaemon implements AutoCloseable {
         describing.add(client);
         try {
             DescribeCall.Builder call = DescribeCall.newBuilder().setState(settings.state());
-            return client.call(Waiter.upTo(REQUEST_TIMEOUT), MountRequest.newBuilder().setDescribe(call))
+            return client.call(
+                            Waiter.upTo(REQUEST_TIMEOUT),
+                            MountRequest.newBuilder().setDescribe(call))
                     .getInfo();
         } catch (Errno e) {
             throw switch (e.number()) {
-                case Errno.EINTR -> new MountException(
-                        Kind.UNAVAILABLE,
-                        "the cluster does not answer at " + (client.problem().isEmpty() ? settings.access() : client.problem()));
+                case Errno.EINTR ->
+                    new MountException(
+                            Kind.UNAVAILABLE,
+                            "the cluster does not answer at "
+                                    + (client.problem().isEmpty() ? settings.access() : client.problem()));
                 case Errno.ENOENT, Errno.ESTALE -> new MountException(Kind.NOT_FOUND, e.reason());
                 case Errno.EACCES -> new MountException(Kind.DENIED, e.reason());
                 case Errno.EINVAL, Errno.ENOTDIR, Errno.ENAMETOOLONG -> new MountException(Kind.INVALID, e.reason());

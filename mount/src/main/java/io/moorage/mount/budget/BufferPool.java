@@ -1,11 +1,12 @@
 package io.moorage.mount.budget;
 
-import java.util.ArrayDeque;
-import java.nio.ByteBuffer;
-import java.util.Deque;
 import io.moorage.mount.remote.Waiter;
-import org.jspecify.annotations.Nullable;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
 /** A limited number of direct buffers of one size. They are allocated when first needed, and the most recent one is reused first. Thread-safe. */
 @NullMarked
 public final class BufferPool {
@@ -30,7 +31,9 @@ public final class BufferPool {
 
     private ByteBuffer next() {
         available--;
-        return free.isEmpty() ? ByteBuffer.allocateDirect(bufferBytes) : free.pop().clear();
+        return free.isEmpty()
+                ? ByteBuffer.allocateDirect(bufferBytes)
+                : free.pop().clear();
     }
 
     public synchronized void give(ByteBuffer buffer) {

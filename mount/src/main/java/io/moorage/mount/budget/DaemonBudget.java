@@ -1,17 +1,18 @@
 package io.moorage.mount.budget;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
+import io.moorage.mount.linux.KernelMounts;
+import io.moorage.mount.remote.ResponseMemory;
 import io.moorage.protocol.DaemonThreads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import io.moorage.mount.linux.KernelMounts;
-import io.moorage.mount.remote.ResponseMemory;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
+
 /**
  * The limits that keep a daemon within 400 MiB. Beside what is listed here, it has a heap of 128 MiB, about 200 KiB for each blocked
  * thread, and the JVM's own 70 MiB. Thread-safe.

@@ -5,6 +5,7 @@ import java.util.Deque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.NullMarked;
+
 /**
  * A mount's share of the daemon's threads, for one kind of work. It always has one thread, so that a volume which is unavailable cannot
  * stop the others. It borrows more up to its limit, and queues the remaining tasks. Thread-safe.

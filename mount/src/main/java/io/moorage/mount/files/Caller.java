@@ -1,8 +1,9 @@
 package io.moorage.mount.files;
 
-import io.moorage.mount.remote.Waiter;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
+import io.moorage.mount.remote.Waiter;
 import org.jspecify.annotations.NullMarked;
+
 /** A system call on the mount. It stays the same call if the kernel sends it again to the next daemon. */
 @NullMarked
 public interface Caller extends Waiter {

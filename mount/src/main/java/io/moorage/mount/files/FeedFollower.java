@@ -1,14 +1,15 @@
 package io.moorage.mount.files;
 
-import io.moorage.protocol.v1.DescribeCall;
 import io.moorage.mount.linux.Errno;
+import io.moorage.mount.remote.Waiter;
+import io.moorage.protocol.v1.DescribeCall;
 import io.moorage.protocol.v1.Invalidation;
 import io.moorage.protocol.v1.Invalidations;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.PollCall;
-import io.moorage.mount.remote.Waiter;
-import org.jspecify.annotations.NullMarked;
 import java.time.Duration;
+import org.jspecify.annotations.NullMarked;
+
 /** Polls the volume's change feed, and expires what other writers have changed. Runs on one thread until the mount ends. */
 @NullMarked
 final class FeedFollower implements Runnable {

@@ -1,17 +1,17 @@
 package io.moorage.mount.files;
 
-import java.nio.ByteBuffer;
-import io.moorage.protocol.v1.FileTimestamp;
 import io.moorage.mount.remote.MountClient;
+import io.moorage.protocol.v1.FileTimestamp;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
-import io.moorage.api.s3.body.Payload;
-import java.io.Reader;
 import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
-import org.jspecify.annotations.Nullable;
-import org.jspecify.annotations.NullMarked;
+import java.io.Reader;
+import java.nio.ByteBuffer;
 import java.time.Instant;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
 /** Changes the size, mode, owner, time and extended attributes of a file, after its unsent writes. Each change is one call. Thread-safe. */
 @NullMarked
 public final class FileChanges {
@@ -44,7 +44,8 @@ public final class FileChanges {
                 call.getFieldsBuilder().setPermissions(stat.unprivilegedPermissions());
             }
         }
-        if ((call.hasTruncateTo() || call.getRangesCount() > 0) && !call.getFields().hasModified()) {
+        if ((call.hasTruncateTo() || call.getRangesCount() > 0)
+                && !call.getFields().hasModified()) {
             // The time of this machine, as for writes.
             call.getFieldsBuilder().setModified(timestamp(Instant.now()));
         }
@@ -62,7 +63,8 @@ public final class FileChanges {
     }
 
     public void punchHole(Caller caller, long fileId, long offset, long length) {
-        WriteRange.Builder hole = WriteRange.newBuilder().setOffset(offset).setLength(length).setHole(true);
+        WriteRange.Builder hole =
+                WriteRange.newBuilder().setOffset(offset).setLength(length).setHole(true);
         apply(caller, WriteCall.newBuilder().setFileId(fileId).addRanges(hole), false);
     }
 

@@ -1,24 +1,24 @@
 package io.moorage.mount.files;
 
-import io.moorage.mount.linux.Errno;
-import java.util.concurrent.Executor;
-import java.util.HashSet;
-import java.io.IOException;
-import java.util.stream.IntStream;
-import io.moorage.protocol.v1.MountRequest;
-import java.util.function.Predicate;
-import io.moorage.protocol.v1.RangeLock;
-import java.util.Set;
-import io.moorage.protocol.v1.SetLockCall;
-import io.moorage.mount.state.SlotFile;
-import io.moorage.protocol.v1.TestLockCall;
-import io.moorage.mount.remote.Waiter;
-import com.google.common.collect.ListMultimap;
 import com.google.common.collect.ArrayListMultimap;
-import org.jspecify.annotations.Nullable;
-import org.jspecify.annotations.NullMarked;
-import java.nio.file.Files;
+import com.google.common.collect.ListMultimap;
+import io.moorage.mount.linux.Errno;
+import io.moorage.mount.remote.Waiter;
+import io.moorage.mount.state.SlotFile;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.RangeLock;
+import io.moorage.protocol.v1.SetLockCall;
+import io.moorage.protocol.v1.TestLockCall;
+import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Takes flock and fcntl locks in the cluster. Locking expires the cached attributes, and so the pages; unlocking first commits the
  * file's writes. Thread-safe; the lock calls for one file run one at a time.
@@ -81,7 +81,9 @@ final class FileLocks {
                 .setSession(session)
                 .setTestLock(TestLockCall.newBuilder().setFileId(fileId).setLock(lock));
         RangeLock conflict = mount.client().call(caller, request).getConflict();
-        return conflict.getSession() == session ? conflict : conflict.toBuilder().clearPid().build();
+        return conflict.getSession() == session
+                ? conflict
+                : conflict.toBuilder().clearPid().build();
     }
 
     /** Locks or unlocks. If another owner is in the way, it fails with EAGAIN, or polls until the caller gets a signal. */
@@ -142,7 +144,8 @@ final class FileLocks {
                 if (known == null) {
                     remove(owner);
                 } else if (lock.getFlock()) {
-                    // As in Linux, a conversion gives up the old lock. Else two readers that both convert would wait forever.
+                    // As in Linux, a conversion gives up the old lock. Else two readers that both convert would wait
+                    // forever.
                     free(caller, owner);
                 }
                 return false;
@@ -210,7 +213,11 @@ final class FileLocks {
         long session = mount.lease().current();
         try {
             if (session != 0) {
-                send(waiter, session, owner.fileId(), all.setOwner(owner.id()).setFlock(owner.flock()).build());
+                send(
+                        waiter,
+                        session,
+                        owner.fileId(),
+                        all.setOwner(owner.id()).setFlock(owner.flock()).build());
             }
         } catch (Errno e) {
             // A file that is gone has no locks.

@@ -1,17 +1,18 @@
 package io.moorage.mount.files;
 
 import io.moorage.mount.budget.BufferPool;
-import java.nio.ByteBuffer;
-import java.util.function.Consumer;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.ReadCall;
-import io.moorage.mount.remote.Waiter;
-import org.jspecify.annotations.NullMarked;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+
 /** Reads bytes for open files: from their {@link ReadAhead}, or else from the cluster. Thread-safe. */
 @NullMarked
 final class FileReads {
@@ -32,7 +33,11 @@ final class FileReads {
     MountedFile askAtOpen(Waiter waiter, OpenFiles.Handle handle) {
         Inode inode = handle.inode;
         Stat known = inode.statIfKnown();
-        if (handle.writable || known == null || known.size() == 0 || known.size() > SMALL_FILE_BYTES || inode.hasPages()) {
+        if (handle.writable
+                || known == null
+                || known.size() == 0
+                || known.size() > SMALL_FILE_BYTES
+                || inode.hasPages()) {
             return inodes.ask(waiter, inode);
         }
         return fetch(waiter, inode, 0, SMALL_FILE_BYTES, (response, body) -> {
@@ -113,8 +118,10 @@ final class FileReads {
     }
 
     private MountResponse fetch(Waiter waiter, Inode inode, long offset, int length, MountClient.Receiver receiver) {
-        ReadCall.Builder call =
-                ReadCall.newBuilder().setFile(inodes.ref(inode.id())).setOffset(offset).setLength(length);
+        ReadCall.Builder call = ReadCall.newBuilder()
+                .setFile(inodes.ref(inode.id()))
+                .setOffset(offset)
+                .setLength(length);
         long askedAt = System.nanoTime();
         return mount.client().call(waiter, MountRequest.newBuilder().setRead(call), null, (response, body) -> {
             inode.observe(Stat.of(response.getFile()), askedAt, System.nanoTime());

@@ -1,9 +1,10 @@
 package io.moorage.mount.files;
 
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.NullMarked;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
+import org.jspecify.annotations.NullMarked;
+
 /**
  * Decides whether a cached answer may be used instead of asking. Times are of System.nanoTime(). Thread-safe.
  *
@@ -36,10 +37,10 @@ final class Freshness {
     }
 
     boolean isFresh(int stripe, long askedAt) {
-return isFresh(stripe, askedAt, true);
-}
+        return isFresh(stripe, askedAt, true);
+    }
 
-boolean isFresh(int stripe, long askedAt, boolean isInFeed) {
+    boolean isFresh(int stripe, long askedAt, boolean isInFeed) {
         long now = System.nanoTime();
         if (askedAt <= changedAt.get(stripe) || askedAt <= allChangedAt || askedAt > now) {
             return false;

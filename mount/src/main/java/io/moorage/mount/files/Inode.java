@@ -1,10 +1,11 @@
 package io.moorage.mount.files;
 
+import io.moorage.mount.remote.Waiter;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
-import io.moorage.mount.remote.Waiter;
-import org.jspecify.annotations.Nullable;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
 /**
  * What a daemon knows about a file, and what it has told the kernel. All of it can be asked for again, so none of it is stored. Times are
  * of System.nanoTime(). Thread-safe; it calls nothing while it holds its lock.
@@ -97,10 +98,10 @@ public final class Inode {
     }
 
     synchronized boolean hasPages() {
-return pagesVersion == stat().version();
-}
+        return pagesVersion == stat().version();
+    }
 
-/** For an open: returns whether the kernel may keep its pages. If not, it drops them. */
+    /** For an open: returns whether the kernel may keep its pages. If not, it drops them. */
     synchronized boolean keepPages() {
         boolean current = hasPages();
         pagesVersion = stat().version();

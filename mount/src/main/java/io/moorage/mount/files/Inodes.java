@@ -1,30 +1,29 @@
 package io.moorage.mount.files;
 
-import java.io.Closeable;
-import java.util.concurrent.ConcurrentHashMap;
 import io.moorage.mount.linux.Errno;
-import io.moorage.protocol.v1.FileRef;
-import java.io.IOException;
-import io.moorage.mount.state.KeyTable;
-import java.util.Map;
 import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.remote.Waiter;
+import io.moorage.mount.state.KeyTable;
+import io.moorage.protocol.v1.FileRef;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.MountedFile;
-import io.moorage.api.s3.body.Payload;
 import io.moorage.protocol.v1.StatCall;
+import java.io.Closeable;
+import java.io.IOException;
 import java.io.UncheckedIOException;
-import io.moorage.mount.remote.Waiter;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
-import java.nio.file.Files;
+import org.jspecify.annotations.Nullable;
+
 /** Finds the {@link Inode} of a file id, and keeps it up to date with the answers of the cluster. Thread-safe. */
 @NullMarked
 final class Inodes implements Closeable {
     /** The feed does not report changes of its attributes. */
-private static final long VOLUME_ROOT_ID = 1;
+    private static final long VOLUME_ROOT_ID = 1;
 
-private record Pinned(Inode inode, int count) {}
+    private record Pinned(Inode inode, int count) {}
 
     private final MountContext mount;
     private final MetadataCache cache;
@@ -104,15 +103,15 @@ private record Pinned(Inode inode, int count) {}
     }
 
     /** Sends the change of a system call, and takes in the answer. */
-MountResponse change(Caller caller, MountRequest.Builder request, MountClient.@Nullable Payload payload) {
-long session = mount.lease().open(caller);
-long askedAt = System.nanoTime();
-MountResponse response = mount.lease().change(caller, session, caller.changeId(), request, payload);
-observeChange(response, askedAt);
-return response;
-}
+    MountResponse change(Caller caller, MountRequest.Builder request, MountClient.@Nullable Payload payload) {
+        long session = mount.lease().open(caller);
+        long askedAt = System.nanoTime();
+        MountResponse response = mount.lease().change(caller, session, caller.changeId(), request, payload);
+        observeChange(response, askedAt);
+        return response;
+    }
 
-/** Takes in the answer to a change by this mount. */
+    /** Takes in the answer to a change by this mount. */
     void observeChange(MountResponse response, long askedAt) {
         response.getParentsList().forEach(parent -> observeChange(parent, askedAt));
         if (response.hasFile()) {
@@ -146,7 +145,9 @@ return response;
     MountedFile ask(Waiter waiter, Inode inode) {
         long askedAt = System.nanoTime();
         MountedFile file = mount.client()
-                .call(waiter, MountRequest.newBuilder().setStat(StatCall.newBuilder().setFile(ref(inode.id()))))
+                .call(
+                        waiter,
+                        MountRequest.newBuilder().setStat(StatCall.newBuilder().setFile(ref(inode.id()))))
                 .getFile();
         inode.observe(Stat.of(file), askedAt, System.nanoTime());
         return file;
@@ -171,8 +172,8 @@ return response;
     }
 
     void nameAbsent(long directory, String name) {
-cache.names.put(new MetadataCache.NameKey(token, directory, name), new MetadataCache.Named(0, 0));
-}
+        cache.names.put(new MetadataCache.NameKey(token, directory, name), new MetadataCache.Named(0, 0));
+    }
 
     @Override
     public void close() throws IOException {

@@ -1,21 +1,22 @@
 package io.moorage.mount.files;
 
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.io.IOException;
+import com.google.protobuf.ByteString;
+import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.ListCall;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountedFile;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.StandardOpenOption;
+import java.io.IOException;
 import java.io.UncheckedIOException;
-import io.moorage.mount.remote.Waiter;
-import org.jspecify.annotations.Nullable;
-import org.jspecify.annotations.NullMarked;
-import java.nio.file.Path;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
-import com.google.protobuf.ByteString;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Reads directories. The pages of each open directory are appended to a local file, and the offsets that the kernel gets are positions
  * in it. So a listing needs no memory, skips and repeats no name while others are deleted, and continues under the next daemon.
@@ -71,7 +72,8 @@ public final class Listings {
             while (header.getLong(0) == 0 || (offset >= header.getLong(0) && header.getInt(8) > 0)) {
                 fetchPage(waiter, directoryId, file, header);
             }
-            ByteBuffer records = ByteBuffer.allocate((int) Math.max(0, Math.min(READ_BYTES, header.getLong(0) - offset)));
+            ByteBuffer records =
+                    ByteBuffer.allocate((int) Math.max(0, Math.min(READ_BYTES, header.getLong(0) - offset)));
             file.read(records, offset);
             pass(directoryId, records.flip(), offset, sink);
         }
@@ -87,7 +89,8 @@ public final class Listings {
         mount.client().call(waiter, MountRequest.newBuilder().setList(call), null, (response, body) -> {
             ByteBuffer page = encode(response.getFilesList(), askedAt);
             header.clear().putLong(position + page.remaining());
-            header.putInt(response.getNextBytes().size()).put(response.getNextBytes().toByteArray());
+            header.putInt(response.getNextBytes().size())
+                    .put(response.getNextBytes().toByteArray());
             write(file, page, position);
             write(file, header.slice(0, header.position()), 0);
         });

@@ -1,8 +1,9 @@
 package io.moorage.mount.files;
 
-import org.jspecify.annotations.NullMarked;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import org.jspecify.annotations.NullMarked;
+
 /** The names and attributes that all mounts of a daemon have seen lately, within 32 MiB. Thread-safe. */
 @NullMarked
 public final class MetadataCache {
@@ -17,12 +18,15 @@ public final class MetadataCache {
 
     record Named(long id, long askedAt) {}
 
-    final Cache<FileKey, Inode> inodes =
-            Caffeine.newBuilder().executor(Runnable::run).maximumSize(MAX_INODES).build();
+    final Cache<FileKey, Inode> inodes = Caffeine.newBuilder()
+            .executor(Runnable::run)
+            .maximumSize(MAX_INODES)
+            .build();
 
     final Cache<NameKey, Named> names = Caffeine.newBuilder()
             .executor(Runnable::run)
             .maximumWeight(MAX_NAME_BYTES)
-            .weigher((NameKey key, Named value) -> BYTES_PER_NAME + 2 * key.name().length())
+            .weigher((NameKey key, Named value) ->
+                    BYTES_PER_NAME + 2 * key.name().length())
             .build();
 }

@@ -1,17 +1,18 @@
 package io.moorage.mount.files;
 
-import io.moorage.mount.remote.ChangeIds;
-import java.util.function.Consumer;
 import io.moorage.mount.budget.DaemonBudget;
-import java.util.function.LongConsumer;
-import io.moorage.mount.remote.MountClient;
-import io.moorage.mount.state.MountCounters;
 import io.moorage.mount.control.MountFacts;
-import io.moorage.mount.remote.MountLease;
 import io.moorage.mount.control.MountSettings;
+import io.moorage.mount.remote.ChangeIds;
+import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.remote.MountLease;
 import io.moorage.mount.remote.Waiter;
-import org.jspecify.annotations.NullMarked;
+import io.moorage.mount.state.MountCounters;
 import java.nio.file.Path;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.NullMarked;
+
 /**
  * What the parts of one mount share.
  *

@@ -1,9 +1,8 @@
 package io.moorage.mount.files;
 
-import io.moorage.protocol.v1.CreateCall;
 import io.moorage.mount.linux.Errno;
-import java.util.concurrent.Executor;
-import java.util.function.LongFunction;
+import io.moorage.mount.remote.Waiter;
+import io.moorage.protocol.v1.CreateCall;
 import io.moorage.protocol.v1.LookupCall;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
@@ -11,8 +10,10 @@ import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.MoveCall;
 import io.moorage.protocol.v1.ReleaseCall;
 import io.moorage.protocol.v1.RemoveCall;
-import io.moorage.mount.remote.Waiter;
+import java.util.concurrent.Executor;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.NullMarked;
+
 /**
  * Looks up, creates, removes and renames files. Each change is one call, and durable when it returns. That a name does not exist is never
  * taken from a cache, so that a file can be opened as soon as another mount has created it. Thread-safe.
@@ -43,18 +44,21 @@ public final class Namespace {
                 return inode;
             }
         }
-        LookupCall.Builder call = LookupCall.newBuilder().setDirectory(inodes.ref(directory)).setName(name);
+        LookupCall.Builder call =
+                LookupCall.newBuilder().setDirectory(inodes.ref(directory)).setName(name);
         long askedAt = System.nanoTime();
         MountedFile file;
-try {
-file = mount.client().call(waiter, MountRequest.newBuilder().setLookup(call)).getFile();
-} catch (Errno e) {
-if (e.number() == Errno.ENOENT) {
-// Spares a rename to this name the search for an open file.
-inodes.nameAbsent(directory, name);
-}
-throw e;
-}
+        try {
+            file = mount.client()
+                    .call(waiter, MountRequest.newBuilder().setLookup(call))
+                    .getFile();
+        } catch (Errno e) {
+            if (e.number() == Errno.ENOENT) {
+                // Spares a rename to this name the search for an open file.
+                inodes.nameAbsent(directory, name);
+            }
+            throw e;
+        }
         inodes.rememberKey(file);
         Inode inode = inodes.observe(Stat.of(file), askedAt);
         inodes.name(directory, name, inode, file.getKey().hashCode(), askedAt);
@@ -79,9 +83,12 @@ throw e;
 
     public void move(Caller caller, MoveCall.Builder call) {
         long askedAt = System.nanoTime();
-        MountResponse response = replacing(caller, call.getToDirectoryId(), call.getToName(),
-keep -> change(caller, MountRequest.newBuilder().setMove(call.setKeepFileId(keep))));
-freshness.changed(Freshness.ofName(call.getFromDirectoryId(), call.getFromName()));
+        MountResponse response = replacing(
+                caller,
+                call.getToDirectoryId(),
+                call.getToName(),
+                keep -> change(caller, MountRequest.newBuilder().setMove(call.setKeepFileId(keep))));
+        freshness.changed(Freshness.ofName(call.getFromDirectoryId(), call.getFromName()));
         if (Stat.of(response.getFile()).type() == Stat.DIRECTORY) {
             treeMovedAt = System.nanoTime();
             freshness.allChanged();
@@ -93,13 +100,13 @@ freshness.changed(Freshness.ofName(call.getFromDirectoryId(), call.getFromName()
     private MountResponse replacing(Caller caller, long directory, String name, LongFunction<MountResponse> change) {
         MetadataCache.Named named = inodes.named(directory, name);
         // The kernel has just looked the name up, so the cache nearly always has it.
-long id = named != null ? named.id() : findOpen(caller, directory, name);
+        long id = named != null ? named.id() : findOpen(caller, directory, name);
         Inode victim = id == 0 ? null : inodes.pin(id);
         try {
             return change.apply(victim != null && victim.beginRemoval() ? id : 0);
         } finally {
             freshness.changed(Freshness.ofName(directory, name));
-if (victim != null) {
+            if (victim != null) {
                 freshness.changed(Freshness.ofFile(id));
                 victim.endRemoval();
                 releaseIfUnused(victim);
@@ -110,7 +117,9 @@ if (victim != null) {
 
     private long findOpen(Caller caller, long directory, String name) {
         try {
-            return openFiles.all().isEmpty() ? 0 : lookup(caller, directory, name).id();
+            return openFiles.all().isEmpty()
+                    ? 0
+                    : lookup(caller, directory, name).id();
         } catch (Errno e) {
             if (e.number() != Errno.ENOENT) {
                 throw e;
@@ -126,8 +135,6 @@ if (victim != null) {
         return inode;
     }
 
-    
-
     private MountResponse change(Caller caller, MountRequest.Builder request) {
         return inodes.change(caller, request, null);
     }
@@ -141,8 +148,8 @@ if (victim != null) {
     void releaseIfUnused(Inode inode) {
         long session = mount.lease().current();
         if (inode.takeRelease() && session != 0) {
-            MountRequest.Builder request =
-                    MountRequest.newBuilder().setRelease(ReleaseCall.newBuilder().setFileId(inode.id()));
+            MountRequest.Builder request = MountRequest.newBuilder()
+                    .setRelease(ReleaseCall.newBuilder().setFileId(inode.id()));
             background.execute(() -> {
                 try {
                     mount.lease().change(mount.background(), session, request);

@@ -1,15 +1,16 @@
 package io.moorage.mount.files;
 
-import java.util.Collection;
-import java.util.concurrent.ConcurrentHashMap;
 import io.moorage.mount.budget.DaemonBudget;
 import io.moorage.mount.linux.Errno;
-import java.io.IOException;
-import java.util.Map;
-import java.util.function.Predicate;
 import io.moorage.mount.state.SlotFile;
-import org.jspecify.annotations.Nullable;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The open files of a mount, and the errors that each has yet to report. They are stored, so that the next daemon has both. Thread-safe;
  * its lock is taken after those of {@link WriteBack} and {@link FileLocks}.
@@ -102,7 +103,8 @@ final class OpenFiles {
         return load(slot);
     }
 
-    @Nullable Handle find(long number) {
+    @Nullable
+    Handle find(long number) {
         return handles.get(number);
     }
 

@@ -1,18 +1,19 @@
 package io.moorage.mount.files;
 
-import java.util.ArrayList;
 import io.moorage.mount.budget.BufferPool;
-import java.nio.ByteBuffer;
-import java.util.function.Consumer;
 import io.moorage.mount.budget.DaemonBudget;
 import io.moorage.mount.linux.Errno;
-import java.io.IOException;
 import io.moorage.mount.remote.MountClient;
-import java.util.concurrent.TimeUnit;
 import io.moorage.mount.remote.Waiter;
-import org.jspecify.annotations.Nullable;
-import org.jspecify.annotations.NullMarked;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Fetches the bytes that a sequential reader of one open file will want next. Thread-safe.
  *
@@ -184,7 +185,8 @@ final class ReadAhead {
         if (next < end) {
             return List.of();
         }
-        List<Segment> covering = segments.stream().filter(segment -> segment.offset < end).toList();
+        List<Segment> covering =
+                segments.stream().filter(segment -> segment.offset < end).toList();
         covering.forEach(Segment::retain);
         return covering;
     }

@@ -1,30 +1,31 @@
 package io.moorage.mount.files;
 
-import java.nio.ByteBuffer;
-import io.moorage.mount.remote.ChangeIds;
-import java.time.temporal.ChronoUnit;
-import java.io.EOFException;
-import java.nio.channels.FileChannel;
-import java.io.IOException;
-import java.util.Iterator;
-import java.util.Map;
-import io.moorage.mount.remote.MountClient;
-import java.util.Optional;
-import java.io.Reader;
-import java.nio.file.StandardOpenOption;
-import java.io.UncheckedIOException;
-import io.moorage.protocol.v1.WriteCall;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeMap;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeMap;
 import com.google.common.collect.TreeRangeSet;
+import io.moorage.mount.remote.ChangeIds;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
-import org.jspecify.annotations.Nullable;
-import org.jspecify.annotations.NullMarked;
-import java.time.Instant;
-import java.nio.file.Path;
+import io.moorage.mount.remote.MountClient;
+import io.moorage.protocol.v1.WriteCall;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.Reader;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Writes to one file that are committed in one call. Their bytes are only in a local file, so that they survive the daemon and need no
  * memory. Not thread-safe: {@link WriteBack} guards it until it is sealed, and one uploader has it afterwards.
@@ -84,8 +85,8 @@ final class SpooledBatch implements MountClient.Payload {
     static SpooledBatch create(Path directory, long number, long fileId, long session, boolean append)
             throws IOException {
         Path path = directory.resolve(Long.toString(number));
-        FileChannel file =
-                FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        FileChannel file = FileChannel.open(
+                path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
         return new SpooledBatch(path, file, fileId, session, append);
     }
 
@@ -193,7 +194,8 @@ final class SpooledBatch implements MountClient.Payload {
 
     @Override
     public Reader open() {
-        Iterator<Map.Entry<Range<Long>, Long>> rest = pieces.asMapOfRanges().entrySet().iterator();
+        Iterator<Map.Entry<Range<Long>, Long>> rest =
+                pieces.asMapOfRanges().entrySet().iterator();
         return new Reader() {
             private long position;
             private long limit;

@@ -1,10 +1,11 @@
 package io.moorage.mount.files;
 
-import java.nio.ByteBuffer;
 import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.PosixFields;
-import org.jspecify.annotations.NullMarked;
+import java.nio.ByteBuffer;
 import java.time.Instant;
+import org.jspecify.annotations.NullMarked;
+
 /** What stat(2) tells about a file, and the version of its bytes. It has a fixed size, whatever the key and the extended attributes. */
 @NullMarked
 public record Stat(
@@ -80,27 +81,62 @@ public record Stat(
         long seconds = time.getEpochSecond();
         int nanos = time.getNano();
         return new Stat(
-                id, version, grown, grown, mode, uid, gid, seconds, nanos, seconds, nanos, unlinked,
+                id,
+                version,
+                grown,
+                grown,
+                mode,
+                uid,
+                gid,
+                seconds,
+                nanos,
+                seconds,
+                nanos,
+                unlinked,
                 hasExtendedAttributes);
     }
 
     Stat with(int newModifiedNanos, boolean isUnlinked) {
         return new Stat(
-                id, version, size, allocatedBytes, mode, uid, gid, modifiedSeconds, newModifiedNanos, changedSeconds,
-                changedNanos, isUnlinked, hasExtendedAttributes);
+                id,
+                version,
+                size,
+                allocatedBytes,
+                mode,
+                uid,
+                gid,
+                modifiedSeconds,
+                newModifiedNanos,
+                changedSeconds,
+                changedNanos,
+                isUnlinked,
+                hasExtendedAttributes);
     }
 
     void encode(ByteBuffer to) {
         to.putLong(id).putLong(version).putLong(size).putLong(allocatedBytes);
         to.putInt(mode).putInt(uid).putInt(gid);
-        to.putLong(modifiedSeconds).putInt(modifiedNanos).putLong(changedSeconds).putInt(changedNanos);
+        to.putLong(modifiedSeconds)
+                .putInt(modifiedNanos)
+                .putLong(changedSeconds)
+                .putInt(changedNanos);
         to.put((byte) (unlinked ? 1 : 0)).put((byte) (hasExtendedAttributes ? 1 : 0));
     }
 
     static Stat decode(ByteBuffer from) {
         return new Stat(
-                from.getLong(), from.getLong(), from.getLong(), from.getLong(), from.getInt(), from.getInt(),
-                from.getInt(), from.getLong(), from.getInt(), from.getLong(), from.getInt(), from.get() != 0,
+                from.getLong(),
+                from.getLong(),
+                from.getLong(),
+                from.getLong(),
+                from.getInt(),
+                from.getInt(),
+                from.getInt(),
+                from.getLong(),
+                from.getInt(),
+                from.getLong(),
+                from.getInt(),
+                from.get() != 0,
                 from.get() != 0);
     }
 }

@@ -1,18 +1,19 @@
 package io.moorage.mount.files;
 
-import java.nio.ByteBuffer;
-import java.io.Closeable;
-import java.util.function.Consumer;
-import io.moorage.protocol.v1.CreateCall;
-import io.moorage.mount.linux.Errno;
-import java.util.concurrent.Executor;
-import io.moorage.protocol.v1.ExtendedAttribute;
-import java.io.IOException;
-import io.moorage.protocol.v1.RangeLock;
-import io.moorage.mount.remote.Waiter;
-import org.jspecify.annotations.NullMarked;
-import java.util.List;
 import com.google.protobuf.ByteString;
+import io.moorage.mount.linux.Errno;
+import io.moorage.mount.remote.Waiter;
+import io.moorage.protocol.v1.CreateCall;
+import io.moorage.protocol.v1.ExtendedAttribute;
+import io.moorage.protocol.v1.RangeLock;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+
 /**
  * The file system of one mount. Its calls block, and fail with {@link Errno}. Thread-safe.
  *

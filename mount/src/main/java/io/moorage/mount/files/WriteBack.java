@@ -1,32 +1,33 @@
 package io.moorage.mount.files;
 
-import java.util.ArrayDeque;
-import java.nio.ByteBuffer;
-import java.util.Comparator;
 import io.moorage.mount.budget.DaemonBudget;
-import java.util.Deque;
 import io.moorage.mount.linux.Errno;
-import java.util.concurrent.Executor;
+import io.moorage.mount.remote.ChangeIds.ChangeId;
+import io.moorage.mount.remote.Waiter;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.v1.MountRequest;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.io.IOException;
+import java.util.List;
 import java.util.Map;
-import io.moorage.protocol.v1.MountRequest;
-import io.moorage.protocol.Reasons;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
-import io.moorage.mount.remote.Waiter;
-import io.moorage.mount.remote.ChangeIds.ChangeId;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import java.time.Instant;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.util.List;
+
 /**
  * Accepts writes into the spool, and commits them in the background. Thread-safe; one lock guards all of it.
  *
@@ -56,7 +57,8 @@ final class WriteBack {
         long cost;
         boolean uploading;
         /** The key of the first batch, if an earlier daemon has sent it. */
-        @Nullable ChangeId inherited;
+        @Nullable
+        ChangeId inherited;
 
         DirtyFile(Inode inode) {
             this.inode = inode;
@@ -81,7 +83,8 @@ final class WriteBack {
         this.uploaders = mount.budget().newShare(MAX_UPLOADS);
         List<Path> paths;
         try (Stream<Path> list = Files.list(spool)) {
-            paths = list.sorted(Comparator.comparingLong(path -> Long.parseLong(path.getFileName().toString())))
+            paths = list.sorted(Comparator.comparingLong(
+                            path -> Long.parseLong(path.getFileName().toString())))
                     .toList();
         }
         for (Path path : paths) {
@@ -101,13 +104,14 @@ final class WriteBack {
     }
 
     /** Accepts a write without waiting for the cluster. */
-    synchronized void accept(Caller caller, OpenFiles.Handle handle, long offset, ByteBuffer data, boolean append, boolean takesError) {
+    synchronized void accept(
+            Caller caller, OpenFiles.Handle handle, long offset, ByteBuffer data, boolean append, boolean takesError) {
         // A lost session fences handles before it is replaced, so the session is read first.
         long session = mount.lease().current();
         openFiles.checkNotFenced(handle);
-if (takesError) {
-openFiles.reportToWrite(handle);
-}
+        if (takesError) {
+            openFiles.reportToWrite(handle);
+        }
         if (cost > HARD_LIMIT_BYTES) {
             throw new Errno(Errno.ENOSPC, "the spool is full of writes that wait for the cluster");
         }
@@ -119,8 +123,8 @@ openFiles.reportToWrite(handle);
                 batch.add(caller.id(), offset, Instant.now(), data);
                 charge(file, batch.cost() - before);
             } else {
-                SpooledBatch batch = SpooledBatch.create(
-                        spool, mount.counters().nextSequence(), handle.inode.id(), session, append);
+                SpooledBatch batch =
+                        SpooledBatch.create(spool, mount.counters().nextSequence(), handle.inode.id(), session, append);
                 try {
                     batch.add(caller.id(), offset, Instant.now(), data);
                 } catch (IOException e) {
@@ -174,7 +178,9 @@ openFiles.reportToWrite(handle);
             SpooledBatch last = file.batches.getLast();
             last.seal();
             startIfDue(file);
-            waiter.await(this, () -> file.batches.isEmpty() || file.batches.getFirst().number() > last.number());
+            waiter.await(
+                    this,
+                    () -> file.batches.isEmpty() || file.batches.getFirst().number() > last.number());
         }
     }
 
@@ -250,7 +256,8 @@ openFiles.reportToWrite(handle);
             file.inherited = null;
         }
         try {
-            long session = batch.session() != 0 ? batch.session() : mount.lease().open(mount.background());
+            long session =
+                    batch.session() != 0 ? batch.session() : mount.lease().open(mount.background());
             batch.bind(session, id);
             long askedAt = System.nanoTime();
             MountRequest.Builder request = MountRequest.newBuilder().setWrite(batch.toCall());
@@ -295,7 +302,9 @@ openFiles.reportToWrite(handle);
         inodes.unpin(file.inode);
         notifyAll();
         if (file.inode.isOpen() || !file.inode.wasRemovedHere()) {
-            mount.warnings().accept(lostBytes + " bytes for inode " + file.inode.id() + " were not stored: " + refusal.reason());
+            mount.warnings()
+                    .accept(lostBytes + " bytes for inode " + file.inode.id() + " were not stored: "
+                            + refusal.reason());
         }
     }
 

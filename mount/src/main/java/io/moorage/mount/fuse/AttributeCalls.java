@@ -1,17 +1,18 @@
 package io.moorage.mount.fuse;
 
-import java.nio.ByteBuffer;
-import java.util.stream.Collectors;
-import io.moorage.mount.linux.Errno;
+import com.google.protobuf.ByteString;
 import io.moorage.mount.files.FileChanges;
 import io.moorage.mount.files.Inode;
-import io.moorage.protocol.v1.PosixChange;
 import io.moorage.mount.files.Stat;
 import io.moorage.mount.files.VolumeFiles;
+import io.moorage.mount.linux.Errno;
+import io.moorage.protocol.v1.PosixChange;
 import io.moorage.protocol.v1.WriteCall;
-import org.jspecify.annotations.NullMarked;
+import java.nio.ByteBuffer;
 import java.time.Instant;
-import com.google.protobuf.ByteString;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+
 /** Decodes the requests that change attributes, and those for extended attributes. Thread-safe. */
 @NullMarked
 final class AttributeCalls {

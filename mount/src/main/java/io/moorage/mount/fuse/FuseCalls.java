@@ -1,23 +1,24 @@
 package io.moorage.mount.fuse;
 
-import java.nio.ByteBuffer;
-import io.moorage.protocol.v1.CreateCall;
-import io.moorage.protocol.v1.DescribeCall;
-import io.moorage.mount.linux.Errno;
-import java.io.IOException;
 import io.moorage.mount.files.Inode;
-import io.moorage.mount.linux.KernelMounts;
 import io.moorage.mount.files.Listings;
 import io.moorage.mount.files.MountContext;
+import io.moorage.mount.files.Stat;
+import io.moorage.mount.files.VolumeFiles;
+import io.moorage.mount.linux.Errno;
+import io.moorage.mount.linux.KernelMounts;
+import io.moorage.mount.state.MountCounters.Value;
+import io.moorage.protocol.v1.CreateCall;
+import io.moorage.protocol.v1.DescribeCall;
 import io.moorage.protocol.v1.MountInfo;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MoveCall;
 import io.moorage.protocol.v1.RangeLock;
-import io.moorage.mount.files.Stat;
-import io.moorage.mount.files.VolumeFiles;
-import io.moorage.mount.state.MountCounters.Value;
-import org.jspecify.annotations.NullMarked;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
 /** Decodes requests, and calls the file system. The comment of each method names the structure whose offsets it reads. Thread-safe. */
 @NullMarked
 final class FuseCalls {
@@ -115,7 +116,10 @@ final class FuseCalls {
             case Opcode.SETATTR -> replies.attributes(attributes.set(request, file));
             case Opcode.READLINK -> files.readLink(request, file).asReadOnlyByteBuffer();
             case Opcode.SYMLINK ->
-                make(request, creation(request, 0, Stat.SYMBOLIC_LINK | 0777).setLinkTarget(request.textAt(request.after(0))));
+                make(
+                        request,
+                        creation(request, 0, Stat.SYMBOLIC_LINK | 0777)
+                                .setLinkTarget(request.textAt(request.after(0))));
             case Opcode.MKNOD -> make(request, creation(request, 16, request.intAt(0)));
             case Opcode.MKDIR -> make(request, creation(request, 8, Stat.DIRECTORY | request.intAt(0)));
             case Opcode.CREATE -> create(request);
@@ -137,7 +141,8 @@ final class FuseCalls {
     /** Handles the requests whose replies have no body, and READ, which replies by itself. */
     private void run(FuseRequest request, long file) throws IOException {
         switch (request.opcode()) {
-            case Opcode.READ -> files.read(request, request.longAt(0), request.longAt(8), request.intAt(16), request::reply);
+            case Opcode.READ ->
+                files.read(request, request.longAt(0), request.longAt(8), request.intAt(16), request::reply);
             case Opcode.UNLINK -> files.namespace().remove(request, file, request.nameAt(0), false);
             case Opcode.RMDIR -> files.namespace().remove(request, file, request.nameAt(0), true);
             case Opcode.RENAME -> rename(request, file, 8, 0);
@@ -164,8 +169,15 @@ final class FuseCalls {
             mount.warnings().accept("this kernel's FUSE is too old; mounts need Linux 4.9 or newer");
             throw new Errno(Errno.EPROTO);
         }
-        int wanted = ASYNC_READ | BIG_WRITES | AUTO_INVAL_DATA | DO_READDIRPLUS | ASYNC_DIO | PARALLEL_DIROPS
-                | MAX_PAGES | CACHE_SYMLINKS | HANDLE_KILLPRIV_V2
+        int wanted = ASYNC_READ
+                | BIG_WRITES
+                | AUTO_INVAL_DATA
+                | DO_READDIRPLUS
+                | ASYNC_DIO
+                | PARALLEL_DIROPS
+                | MAX_PAGES
+                | CACHE_SYMLINKS
+                | HANDLE_KILLPRIV_V2
                 | (mount.hasClusterLocks() ? POSIX_LOCKS | FLOCK_LOCKS : 0);
         mount.counters().set(Value.KERNEL_MINOR, request.intAt(4));
         ByteBuffer out = FuseReplies.allocate(64);
@@ -294,7 +306,9 @@ final class FuseCalls {
     private ByteBuffer testLock(FuseRequest request) {
         RangeLock conflict = files.testLock(request, request.longAt(0), lockOf(request));
         ByteBuffer out = FuseReplies.allocate(24).putLong(conflict.getFirst()).putLong(conflict.getLast());
-        return out.putInt(LOCK_TYPES.indexOf(conflict.getMode())).putInt(conflict.getPid()).flip();
+        return out.putInt(LOCK_TYPES.indexOf(conflict.getMode()))
+                .putInt(conflict.getPid())
+                .flip();
     }
 
     /** fuse_fallocate_in. No space is reserved, as on other copy-on-write file systems. */

@@ -1,15 +1,16 @@
 package io.moorage.mount.fuse;
 
-import java.nio.ByteBuffer;
 import io.moorage.mount.files.Inode;
 import io.moorage.mount.files.Listings;
 import io.moorage.mount.files.MountContext;
-import io.moorage.protocol.v1.MountInfo;
 import io.moorage.mount.files.Stat;
 import io.moorage.mount.files.VolumeFiles;
-import org.jspecify.annotations.Nullable;
-import org.jspecify.annotations.NullMarked;
+import io.moorage.protocol.v1.MountInfo;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
 /** Encodes the structures of fuse.h that replies consist of, and translates between node ids and file ids. */
 @NullMarked
 final class FuseReplies {
@@ -59,7 +60,11 @@ final class FuseReplies {
 
     /** Returns a fuse_attr_out. */
     ByteBuffer attributes(Inode.Shown shown) {
-        return putAttributes(allocate(104).putLong(shown.cacheable() ? cacheSeconds : 0).putLong(0), shown.stat())
+        return putAttributes(
+                        allocate(104)
+                                .putLong(shown.cacheable() ? cacheSeconds : 0)
+                                .putLong(0),
+                        shown.stat())
                 .flip();
     }
 
@@ -68,7 +73,10 @@ final class FuseReplies {
         to.putLong(stat.id()).putLong(stat.size()).putLong((stat.allocatedBytes() + 511) / 512);
         to.putLong(stat.modifiedSeconds()).putLong(stat.modifiedSeconds()).putLong(stat.changedSeconds());
         to.putInt(stat.modifiedNanos()).putInt(stat.modifiedNanos()).putInt(stat.changedNanos());
-        to.putInt(stat.mode()).putInt(stat.unlinked() ? 0 : 1).putInt(stat.uid()).putInt(stat.gid());
+        to.putInt(stat.mode())
+                .putInt(stat.unlinked() ? 0 : 1)
+                .putInt(stat.uid())
+                .putInt(stat.gid());
         return to.putInt(0).putInt(PREFERRED_IO_BYTES).putInt(0);
     }
 
@@ -111,7 +119,11 @@ final class FuseReplies {
                 putEntry(out, files.show(inode, false));
             }
             out.position(start + ENTRY_BYTES);
-            out.putLong(fileId).putLong(nextOffset).putInt(name.length).putInt(type >> 12).put(name);
+            out.putLong(fileId)
+                    .putLong(nextOffset)
+                    .putInt(name.length)
+                    .putInt(type >> 12)
+                    .put(name);
             out.position(aligned(out.position()));
         }
 

@@ -1,17 +1,18 @@
 package io.moorage.mount.fuse;
 
-import java.nio.ByteBuffer;
+import com.google.protobuf.ByteString;
+import io.moorage.mount.budget.WorkerShare;
 import io.moorage.mount.files.Caller;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.linux.FuseDevice;
-import io.moorage.mount.remote.MountClient;
-import io.moorage.mount.budget.WorkerShare;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
-import org.jspecify.annotations.Nullable;
-import org.jspecify.annotations.NullMarked;
+import io.moorage.mount.remote.MountClient;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import com.google.protobuf.ByteString;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
 /**
  * A request of the kernel. One thread handles it; {@link #signal} and {@link #hasGivenUp} may come from others.
  *
@@ -77,10 +78,10 @@ final class FuseRequest implements Caller {
     }
 
     ByteBuffer bytes() {
-return bytes;
-}
+        return bytes;
+    }
 
-/** Whether all its bytes are here. The journal stores only the start of a long request. */
+    /** Whether all its bytes are here. The journal stores only the start of a long request. */
     boolean isWhole() {
         return bytes.getInt(0) == bytes.limit();
     }

@@ -1,6 +1,7 @@
 package io.moorage.mount.fuse;
 
 import org.jspecify.annotations.NullMarked;
+
 /** The requests that the daemon knows, from enum fuse_opcode. The kernel has a fallback for the others, or fails them. */
 @NullMarked
 final class Opcode {

@@ -1,18 +1,19 @@
 package io.moorage.mount.fuse;
 
-import java.nio.ByteBuffer;
 import io.moorage.mount.remote.ChangeIds;
-import java.util.concurrent.ConcurrentSkipListMap;
+import io.moorage.mount.remote.ChangeIds.ChangeId;
+import io.moorage.mount.state.SlotFile;
 import java.io.IOException;
-import java.util.function.LongPredicate;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.NavigableMap;
-import io.moorage.mount.state.SlotFile;
-import io.moorage.mount.remote.ChangeIds.ChangeId;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.NullMarked;
-import java.nio.file.Path;
-import java.nio.ByteOrder;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Stores the requests that are read and not yet answered, with their idempotency keys. So a request that reaches the next daemon takes
  * effect once. Where the kernel cannot send requests again, the next daemon takes them from here. Thread-safe.
@@ -108,7 +109,8 @@ final class RequestJournal {
     }
 
     /** Returns the entry of a request, which is new unless an earlier daemon has left one. Null if the journal is full. */
-    @Nullable Entry add(long id, ByteBuffer request) {
+    @Nullable
+    Entry add(long id, ByteBuffer request) {
         Entry earlier = inherited.isEmpty() ? null : inherited.remove(id);
         if (earlier != null) {
             return earlier;
@@ -131,7 +133,8 @@ final class RequestJournal {
     }
 
     /** Returns the oldest inherited entry that no request has claimed; null if there is none. */
-    @Nullable Entry takeInherited() {
+    @Nullable
+    Entry takeInherited() {
         Map.Entry<Long, Entry> first = inherited.pollFirstEntry();
         return first == null ? null : first.getValue();
     }

@@ -1,26 +1,27 @@
 package io.moorage.mount.fuse;
 
-import java.util.ArrayList;
 import io.moorage.mount.budget.BufferPool;
-import java.nio.ByteBuffer;
-import java.util.concurrent.ConcurrentHashMap;
+import io.moorage.mount.budget.WorkerShare;
+import io.moorage.mount.files.MountContext;
+import io.moorage.mount.files.VolumeFiles;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.linux.FuseDevice;
-import java.io.IOException;
-import java.util.concurrent.locks.LockSupport;
-import java.util.Map;
-import io.moorage.mount.files.MountContext;
-import io.moorage.protocol.Reasons;
-import java.util.concurrent.TimeUnit;
-import io.moorage.mount.files.VolumeFiles;
-import io.moorage.mount.budget.WorkerShare;
 import io.moorage.mount.state.MountCounters.Value;
-import org.jspecify.annotations.Nullable;
+import io.moorage.protocol.Reasons;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import java.util.List;
-import java.nio.ByteOrder;
+
 /**
  * Reads the requests of one mount, and finds threads for them.
  *
@@ -154,7 +155,8 @@ final class RequestLoop {
             return null;
         }
         int length = opcode == Opcode.WRITE ? FuseCalls.WRITE_DATA_OFFSET : message.limit();
-        ByteBuffer own = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN).put(0, message, 0, length);
+        ByteBuffer own =
+                ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN).put(0, message, 0, length);
         RequestJournal.Entry entry = journal.add(id, own);
         while (entry == null) {
             forgetInherited();

@@ -1,30 +1,31 @@
 package io.moorage.mount.fuse;
 
-import io.moorage.mount.remote.ChangeIds;
-import java.util.function.Consumer;
-import io.moorage.mount.control.ControlMessage;
 import io.moorage.mount.budget.DaemonBudget;
+import io.moorage.mount.control.ControlMessage;
+import io.moorage.mount.control.MountFacts;
+import io.moorage.mount.control.MountSettings;
+import io.moorage.mount.control.MountStatus;
+import io.moorage.mount.files.MetadataCache;
+import io.moorage.mount.files.MountContext;
+import io.moorage.mount.files.VolumeFiles;
 import io.moorage.mount.linux.Descriptor;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.linux.FuseDevice;
-import java.io.IOException;
-import io.moorage.mount.files.MetadataCache;
+import io.moorage.mount.remote.ChangeIds;
 import io.moorage.mount.remote.MountClient;
-import io.moorage.mount.files.MountContext;
-import io.moorage.mount.state.MountCounters;
-import io.moorage.mount.control.MountFacts;
 import io.moorage.mount.remote.MountLease;
-import io.moorage.mount.control.MountSettings;
-import io.moorage.mount.control.MountStatus;
-import io.moorage.mount.files.VolumeFiles;
 import io.moorage.mount.remote.Waiter;
+import io.moorage.mount.state.MountCounters;
 import io.moorage.mount.state.MountCounters.Value;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import java.time.Duration;
-import java.nio.file.Path;
-import java.nio.file.Files;
+
 /** One mount in a daemon, from the arrival of its descriptor until its last bytes are sent. Thread-safe. */
 @NullMarked
 public final class ServedMount {
@@ -60,7 +61,8 @@ public final class ServedMount {
         this.onEnd = onEnd;
         MountFacts facts = offer.facts();
         MountCounters counters = new MountCounters(Files.createDirectories(directory));
-        MountClient client = new MountClient(settings, facts.stateVersion(), () -> counters.get(Value.SESSION), budget.responses(), warnings);
+        MountClient client = new MountClient(
+                settings, facts.stateVersion(), () -> counters.get(Value.SESSION), budget.responses(), warnings);
         ChangeIds ids = new ChangeIds(facts.incarnation(), counters);
         FuseDevice opened = new FuseDevice(connection);
         device = opened;

@@ -1,22 +1,23 @@
 package io.moorage.mount.linux;
 
-import java.nio.ByteBuffer;
-import java.io.IOException;
-import java.lang.ref.Reference;
-import java.util.concurrent.locks.StampedLock;
-import org.jspecify.annotations.NullMarked;
 import com.sun.jna.Native;
 import com.sun.jna.Pointer;
-import java.util.List;
+import java.io.IOException;
+import java.lang.ref.Reference;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.List;
+import java.util.concurrent.locks.StampedLock;
+import org.jspecify.annotations.NullMarked;
+
 /** Reads and writes the messages of a FUSE connection. One thread at a time reads; any thread may write. */
 @NullMarked
 public final class FuseDevice implements AutoCloseable {
     private static final int HEADER_BYTES = 16;
     private static final int NOTIFY_INVAL_INODE = 2;
     private static final int NOTIFY_RESEND = 7;
-    private static final ThreadLocal<ByteBuffer> HEADER =
-            ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN));
+    private static final ThreadLocal<ByteBuffer> HEADER = ThreadLocal.withInitial(
+            () -> ByteBuffer.allocateDirect(HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN));
 
     private final Descriptor connection;
     private final Descriptor stop;

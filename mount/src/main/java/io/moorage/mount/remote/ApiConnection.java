@@ -1,33 +1,33 @@
 package io.moorage.mount.remote;
 
+import com.google.protobuf.CodedOutputStream;
 import io.moorage.mount.control.ApiAccess;
-import java.nio.ByteBuffer;
+import io.moorage.protocol.v1.MountRequest;
 import java.io.EOFException;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.io.InputStream;
-import io.moorage.protocol.v1.MountRequest;
 import java.io.OutputStream;
-import io.moorage.api.s3.body.Payload;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
-import java.util.concurrent.TimeUnit;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
+import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpException;
 import org.apache.hc.core5.http.config.Http1Config;
 import org.apache.hc.core5.http.impl.io.DefaultBHttpClientConnection;
-import org.apache.hc.core5.http.ClassicHttpResponse;
-import org.apache.hc.core5.http.ClassicHttpRequest;
-import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
 import org.apache.hc.core5.http.io.entity.EntityTemplate;
-import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
 import org.apache.hc.core5.io.Closer;
-import com.google.protobuf.CodedOutputStream;
-import java.net.SocketException;
-import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLSocket;
-import org.jspecify.annotations.Nullable;
 import org.jspecify.annotations.NullMarked;
-import java.net.Socket;
+import org.jspecify.annotations.Nullable;
+
 /** One HTTP/1.1 connection to an API server. One thread at a time uses it, and blocks; {@link #closeIfStuck} may come from another. */
 @NullMarked
 final class ApiConnection {

@@ -1,9 +1,10 @@
 package io.moorage.mount.remote;
 
-import java.util.BitSet;
 import io.moorage.mount.state.MountCounters;
 import io.moorage.protocol.v1.RequestId;
+import java.util.BitSet;
 import org.jspecify.annotations.NullMarked;
+
 /**
  * Gives out the idempotency keys of a mount. Thread-safe.
  *

@@ -1,31 +1,32 @@
 package io.moorage.mount.remote;
 
-import java.util.function.LongSupplier;
+import com.google.common.io.ByteStreams;
+import com.google.protobuf.CodedInputStream;
 import io.moorage.mount.control.ApiAccess;
-import java.nio.ByteBuffer;
-import io.moorage.protocol.tls.CaCertificates;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
-import java.util.Deque;
+import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.linux.Errno;
-import java.security.GeneralSecurityException;
-import java.io.IOException;
-import java.io.InputStream;
+import io.moorage.protocol.PercentCoding;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.tls.CaCertificates;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
-import io.moorage.mount.control.MountSettings;
-import io.moorage.protocol.PercentCoding;
-import io.moorage.protocol.Reasons;
-import javax.net.ssl.SSLContext;
-import java.util.Set;
-import org.apache.hc.core5.http.ClassicHttpResponse;
-import com.google.protobuf.CodedInputStream;
-import com.google.common.io.ByteStreams;
-import java.util.concurrent.ConcurrentLinkedDeque;
-import org.jspecify.annotations.Nullable;
-import org.jspecify.annotations.NullMarked;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.Deque;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import javax.net.ssl.SSLContext;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Sends the calls of one mount. Thread-safe; calls block.
  *
@@ -75,7 +76,7 @@ public final class MountClient {
 
     private final MountSettings settings;
     private final long stateVersion;
-private final LongSupplier session;
+    private final LongSupplier session;
     private final ResponseMemory responseMemory;
     private final Consumer<String> warnings;
     private final Deque<ApiConnection> idle = new ConcurrentLinkedDeque<>();
@@ -88,16 +89,19 @@ private final LongSupplier session;
     private String tlsTrusts = "";
 
     /** The session is sent with all calls that name none: reads need it for unlinked files. */
-public MountClient(MountSettings settings, long stateVersion, LongSupplier session, ResponseMemory responseMemory, Consumer<String> warnings) {
+    public MountClient(
+            MountSettings settings,
+            long stateVersion,
+            LongSupplier session,
+            ResponseMemory responseMemory,
+            Consumer<String> warnings) {
         this.settings = settings;
         this.stateVersion = stateVersion;
-this.session = session;
+        this.session = session;
         this.responseMemory = responseMemory;
         this.warnings = warnings;
         this.access = settings.access();
     }
-
-    
 
     public void setAccess(ApiAccess renewed) {
         access = renewed;
@@ -132,9 +136,9 @@ this.session = session;
     /** Returns the response, also if it has an error. */
     MountResponse exchange(Waiter waiter, MountRequest.Builder request, @Nullable Payload payload, Receiver receiver) {
         request.setRoot(settings.directory()).setStateVersion(stateVersion);
-if (request.getSession() == 0) {
-request.setSession(session.getAsLong());
-}
+        if (request.getSession() == 0) {
+            request.setSession(session.getAsLong());
+        }
         long silenceMs = MAX_SILENCE_MS;
         int serverFailures = 0;
         for (long backOffMs = 0; ; backOffMs = Math.min(MAX_BACK_OFF_MS, Math.max(10, 2 * backOffMs))) {
@@ -152,8 +156,8 @@ request.setSession(session.getAsLong());
                     connection.begin(waiter, silenceMs);
                 }
                 sent = true;
-                ClassicHttpResponse http = connection.post(
-                        "/mounts/" + PercentCoding.encode(settings.volume()), request.build(), payload);
+                ClassicHttpResponse http =
+                        connection.post("/mounts/" + PercentCoding.encode(settings.volume()), request.build(), payload);
                 answered = http.getCode() == 200 || http.getCode() == 500;
                 if (http.getCode() != 200) {
                     throw refusal(http, request.hasDescribe());

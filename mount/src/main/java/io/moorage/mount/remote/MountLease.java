@@ -1,21 +1,21 @@
 package io.moorage.mount.remote;
 
-import io.moorage.protocol.v1.CloseSessionCall;
-import java.util.function.Consumer;
 import io.moorage.mount.linux.Errno;
-import java.util.concurrent.Executor;
+import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.state.MountCounters;
+import io.moorage.mount.state.MountCounters.Value;
+import io.moorage.protocol.v1.CloseSessionCall;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.OpenSessionCall;
-import io.moorage.api.s3.body.Payload;
 import io.moorage.protocol.v1.RenewSessionCall;
-import io.moorage.mount.remote.ChangeIds.ChangeId;
-import io.moorage.mount.state.MountCounters.Value;
-import org.jspecify.annotations.Nullable;
-import org.jspecify.annotations.NullMarked;
 import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The session of a mount, and the changes that are sent under it. Thread-safe.
  *
@@ -132,7 +132,11 @@ public final class MountLease {
 
     private void renew(Waiter waiter, long session) {
         try {
-            send(waiter, session, MountRequest.newBuilder().setRenewSession(RenewSessionCall.getDefaultInstance()), null);
+            send(
+                    waiter,
+                    session,
+                    MountRequest.newBuilder().setRenewSession(RenewSessionCall.getDefaultInstance()),
+                    null);
         } catch (Errno e) {
             // The client has reported the reason, and the next tick tries again.
         } finally {

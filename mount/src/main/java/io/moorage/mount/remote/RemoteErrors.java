@@ -1,18 +1,19 @@
 package io.moorage.mount.remote;
 
-import java.util.function.Consumer;
-import java.util.EnumSet;
-import io.moorage.mount.linux.Errno;
-import java.io.IOException;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import io.moorage.mount.linux.Errno;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountResponse;
+import java.io.IOException;
+import java.util.EnumSet;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.jspecify.annotations.NullMarked;
+
 /** Turns the refusals of an API server into errno values. */
 @NullMarked
 final class RemoteErrors {

@@ -2,6 +2,7 @@ package io.moorage.mount.remote;
 
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
+
 /** Bounds the large responses that a daemon parses at a time. A page of a listing can have megabytes of attributes. Thread-safe. */
 @NullMarked
 public final class ResponseMemory {

@@ -1,10 +1,11 @@
 package io.moorage.mount.remote;
 
-import java.util.function.BooleanSupplier;
 import io.moorage.mount.linux.Errno;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.NullMarked;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.NullMarked;
+
 /** Decides how long a call waits. Calls have no time limit of their own: while the cluster is away, they wait until their waiter gives up. */
 @FunctionalInterface
 @NullMarked

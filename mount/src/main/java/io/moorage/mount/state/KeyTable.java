@@ -1,13 +1,14 @@
 package io.moorage.mount.state;
 
-import java.nio.ByteBuffer;
 import java.io.Closeable;
 import java.io.IOException;
-import java.util.Optional;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import org.jspecify.annotations.NullMarked;
 import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
 /**
  * Maps file ids to keys in a mount of an earlier state, where the cluster knows files only by key, and the kernel only by id. It is a
  * chained hash table in a file, and grows by the files that are visited. Thread-safe.

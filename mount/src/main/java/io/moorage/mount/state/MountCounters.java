@@ -1,9 +1,10 @@
 package io.moorage.mount.state;
 
-import java.nio.ByteBuffer;
 import java.io.IOException;
-import org.jspecify.annotations.NullMarked;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import org.jspecify.annotations.NullMarked;
+
 /** The single values of a mount that its next daemon needs. Thread-safe. */
 @NullMarked
 public final class MountCounters {

@@ -1,15 +1,16 @@
 package io.moorage.mount.state;
 
-import java.util.BitSet;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.io.IOException;
-import java.util.stream.IntStream;
-import java.nio.file.StandardOpenOption;
-import org.jspecify.annotations.NullMarked;
-import java.nio.file.Path;
-import java.nio.ByteOrder;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.BitSet;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+
 /**
  * A table of fixed-size records in a mapped file, so that a change costs no system call and survives the process. A record exists once
  * its key, its first 8 bytes, is not 0. Thread-safe as long as each record has one writer at a time.
