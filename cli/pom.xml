@@ -24,6 +24,10 @@
     </dependency>
     <dependency>
       <groupId>io.moorage</groupId>
+      <artifactId>moorage-mount</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.moorage</groupId>
       <artifactId>moorage-operator</artifactId>
     </dependency>
     <dependency>

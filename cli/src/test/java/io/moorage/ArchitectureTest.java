@@ -60,7 +60,8 @@ class ArchitectureTest {
             Map.entry("api", List.of("admin", "objectstore", "crds")),
             Map.entry("operator", List.of("admin", "objectstore", "crds")),
             Map.entry("localkubernetes", List.of("crds")),
-            Map.entry("cli", List.of("node", "mover", "api", "operator", "localkubernetes")));
+            Map.entry("mount", List.of("protocol", "crds")),
+            Map.entry("cli", List.of("node", "mover", "api", "mount", "operator", "localkubernetes")));
 
     @ArchTest
     static void modulesDependDownwards(JavaClasses classes) {

@@ -136,23 +136,13 @@ public final class Session {
 
     /** @throws Failure if credentials are needed and cannot be read, or would be sent unencrypted to another machine */
     public ApiClient client() throws IOException {
-        Optional<String> remote = remoteApi();
-        if (remote.isPresent()) {
-            return new ApiClient(remote(remote.get()), timeout, "check --api and MOORAGE_API");
+        if (remoteApi().isPresent()) {
+            return new ApiClient(endpoint(), timeout, "check --api and MOORAGE_API");
         }
         Optional<LocalCluster> cluster = LocalCluster.find(dataDirectory());
         if (cluster.isPresent()) {
-            if (!cluster.get().apiServer().isRunning()) {
-                // Another user of this machine may listen on its port, and would get the secret key.
-                throw Failure.of(
-                        ExitCode.UNAVAILABLE,
-                        "the API server of the cluster in " + dataDirectory() + " is not running; `" + moorage()
-                                + " up` starts it");
-            }
-            Endpoint api = cluster.get().api();
-            Optional<Path> credentials = file(CREDENTIALS);
             return new ApiClient(
-                    credentials.isPresent() ? withKey(api, credentials.get()) : api,
+                    local(cluster.get()),
                     timeout,
                     "see `moorage status`; `moorage up` starts what is not running",
                     supervisorCheck(cluster.get()));
@@ -161,6 +151,25 @@ public final class Session {
                 remote(DEFAULT_API),
                 timeout,
                 "start a cluster with `moorage up`, or name one with --api or MOORAGE_API");
+    }
+
+    /** Returns the server and the credentials that {@link #client} uses. */
+    public Endpoint endpoint() throws IOException {
+        Optional<LocalCluster> cluster =
+                remoteApi().isPresent() ? Optional.empty() : LocalCluster.find(dataDirectory());
+        return cluster.isPresent() ? local(cluster.get()) : remote(remoteApi().orElse(DEFAULT_API));
+    }
+
+    private Endpoint local(LocalCluster cluster) throws IOException {
+        if (!cluster.apiServer().isRunning()) {
+            // Another user of this machine may listen on its port, and would get the secret key.
+            throw Failure.of(
+                    ExitCode.UNAVAILABLE,
+                    "the API server of the cluster in " + dataDirectory() + " is not running; `" + moorage()
+                            + " up` starts it");
+        }
+        Optional<Path> credentials = file(CREDENTIALS);
+        return credentials.isPresent() ? withKey(cluster.api(), credentials.get()) : cluster.api();
     }
 
     /** One for all clients of a command, so that it warns once. */
