@@ -13,6 +13,7 @@ import io.moorage.cli.commands.JobsCommand;
 import io.moorage.cli.commands.KvCommands;
 import io.moorage.cli.commands.LogsCommand;
 import io.moorage.cli.commands.MembersCommand;
+import io.moorage.cli.commands.MountCommand;
 import io.moorage.cli.commands.NodeCommands;
 import io.moorage.cli.commands.PutCommand;
 import io.moorage.cli.commands.RecoverCommand;
@@ -93,6 +94,7 @@ public final class MoorageCommand extends CliCommand {
             BrowseCommands.Stat.class,
             BrowseCommands.Du.class,
             DiffCommand.class,
+            MountCommand.class,
             KvCommands.class,
             MembersCommand.class,
             FsckCommand.class,

@@ -1,0 +1,294 @@
+package io.moorage.cli.commands;
+
+import io.moorage.cli.CliCommand;
+import io.moorage.cli.ExitCode;
+import io.moorage.cli.Failure;
+import io.moorage.cli.files.RemotePath;
+import io.moorage.cli.rest.Endpoint;
+import io.moorage.mount.DaemonLauncher;
+import io.moorage.mount.MountHolder;
+import io.moorage.mount.control.ApiAccess;
+import io.moorage.mount.control.ControlMessage;
+import io.moorage.mount.control.MountException;
+import io.moorage.mount.control.MountSettings;
+import io.moorage.mount.control.MountStatus;
+import io.moorage.mount.linux.KernelMounts;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.config.UserText;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "mount",
+        description = {
+            "Mounts a volume, or a directory of it, as a file system, until Ctrl-C or `umount PATH`.",
+            "The volume must be mountable: see `moorage volume set --mountable`. Earlier states are read-only. Needs Linux with"
+                    + " FUSE, and without root the program fusermount3."
+        })
+@NullMarked
+public final class MountCommand extends CliCommand {
+    private static final String ID = "mount";
+
+    /** How often the file with the access key is read again, so that a rotated key takes effect. */
+    private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(5);
+
+    private static final Duration UNMOUNT_WAIT = Duration.ofSeconds(10);
+
+    @Parameters(index = "0", paramLabel = "VOLUME[@STATE][:DIR]", description = "what to mount")
+    private String source = "";
+
+    @Parameters(index = "1", paramLabel = "PATH", description = "an empty directory")
+    private Path path = Path.of("");
+
+    @Option(names = "--read-only", description = "refuse all changes")
+    private boolean readOnly;
+
+    @Option(
+            names = "--allow-other",
+            description =
+                    "let other users of this machine in, as far as the modes of files allow; they act with your access key")
+    private boolean allowOther;
+
+    @Option(
+            names = "--local-locks",
+            description =
+                    "keep flock and fcntl locks within this mount: faster, but only safe if no other mount has these files")
+    private boolean localLocks;
+
+    @Option(
+            names = "--state-directory",
+            paramLabel = "DIR",
+            description = "holds unsent writes and the log (default: one for PATH in ~/.local/state/moorage/mounts)")
+    private @Nullable Path stateDirectory;
+
+    private final CountDownLatch ended = new CountDownLatch(1);
+
+    @Override
+    protected ExitCode run() throws IOException, InterruptedException {
+        Optional<String> obstacle = KernelMounts.obstacle();
+        if (obstacle.isPresent()) {
+            throw Failure.of(ExitCode.FAILED, obstacle.get());
+        }
+        RemotePath remote = RemotePath.parseVolumeOrPath(source, session).directory();
+        Path target = mountPoint();
+        Path state = stateDirectoryOf(target);
+        MountSettings settings = new MountSettings(
+                ID,
+                target,
+                access(),
+                remote.volume(),
+                remote.state(),
+                remote.key(),
+                readOnly,
+                localLocks,
+                allowOther,
+                Map.of());
+        ControlMessage.createStateDirectory(state);
+        try (FileChannel lock =
+                FileChannel.open(state.resolve("holder.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            if (lock.tryLock() == null) {
+                throw Failure.of(
+                        ExitCode.CONFLICT,
+                        stateDirectory == null
+                                ? "another `moorage mount` serves " + target
+                                        + "; unmount that first, or choose another path"
+                                : "another `moorage mount` uses " + state + "; choose another --state-directory");
+            }
+            hold(settings, state);
+        } catch (MountException e) {
+            throw Failure.of(exitCodeOf(e), Reasons.of(e), e);
+        }
+        return ExitCode.DONE;
+    }
+
+    private Path mountPoint() throws IOException {
+        Path target;
+        try {
+            target = KernelMounts.canonical(path);
+        } catch (NoSuchFileException e) {
+            throw Failure.usage(path + " does not exist; create an empty directory there");
+        }
+        if (KernelMounts.at(target)
+                .filter(top -> top.type().equals(KernelMounts.TYPE))
+                .isPresent()) {
+            // The holder takes it over, replaces it if it is dead, or refuses it.
+            return target;
+        }
+        if (!Files.isDirectory(target)) {
+            throw Failure.usage(path + " is not a directory; name an empty one");
+        }
+        try (Stream<Path> entries = Files.list(target)) {
+            if (entries.findAny().isPresent()) {
+                throw Failure.usage(path + " is not empty, and a mount would hide its files; name an empty directory");
+            }
+        }
+        return target;
+    }
+
+    /** The default depends only on the mount point, so that the same command finds the daemon of one that was killed. */
+    private Path stateDirectoryOf(Path target) {
+        Path state = stateDirectory != null
+                ? stateDirectory
+                : session.variable("XDG_STATE_HOME")
+                        .map(UserText::path)
+                        .orElse(Path.of(System.getProperty("user.home"), ".local", "state"))
+                        .resolve("moorage/mounts")
+                        .resolve(UUID.nameUUIDFromBytes(target.toString().getBytes(StandardCharsets.UTF_8))
+                                .toString());
+        state = state.toAbsolutePath().normalize();
+        if (state.startsWith(target)) {
+            throw Failure.usage(
+                    "the state directory " + state + " is inside the mount; choose another --state-directory");
+        }
+        return state;
+    }
+
+    private ApiAccess access() throws IOException {
+        Endpoint server = session.endpoint();
+        return new ApiAccess(
+                server.url(),
+                Objects.requireNonNullElse(server.certificateAuthority(), ""),
+                Objects.requireNonNullElse(server.authorization(), ""));
+    }
+
+    private void hold(MountSettings settings, Path state) throws MountException, InterruptedException {
+        // Only the ciphers of TLS repay the optimizing compiler; see docs/decisions/0011.
+        List<String> jvmOptions =
+                settings.access().url().startsWith("https:") ? List.of() : List.of("-XX:TieredStopAtLevel=1");
+        try (MountHolder holder = MountHolder.open(state, new Events(new DaemonLauncher(state, jvmOptions), state))) {
+            Thread onSignal = new Thread(() -> unmountAndExit(holder, settings.path()));
+            Runtime.getRuntime().addShutdownHook(onSignal);
+            try {
+                announce(settings, holder.mount(settings), state);
+                renewUntilEnded(holder, settings.access());
+            } finally {
+                try {
+                    Runtime.getRuntime().removeShutdownHook(onSignal);
+                } catch (IllegalStateException e) {
+                    // The hook is running, and ends the process.
+                    onSignal.join();
+                }
+            }
+        }
+    }
+
+    private void announce(MountSettings settings, MountStatus status, Path state) {
+        String reason = status.readOnlyReason();
+        session.printAnswer(
+                new TreeMap<>(Map.of(
+                        "source", settings.source(),
+                        "path", settings.path().toString(),
+                        "readOnly", readOnly || !reason.isEmpty(),
+                        "stateDirectory", state.toString())),
+                settings.source() + " is mounted at " + settings.path() + "; Ctrl-C unmounts it");
+        if (!reason.isEmpty() && !readOnly && settings.state().isEmpty()) {
+            session.warn("the mount is read-only: " + reason);
+        }
+        session.console().out().flush();
+    }
+
+    private void renewUntilEnded(MountHolder holder, ApiAccess first) throws InterruptedException {
+        ApiAccess current = first;
+        while (!ended.await(RENEWAL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+            try {
+                ApiAccess latest = access();
+                if (!latest.equals(current)) {
+                    holder.renew(ID, latest);
+                    current = latest;
+                }
+            } catch (IOException | Failure | MountException e) {
+                // The file may be half written, or the cluster stopped. The daemon keeps its key, and reports if that
+                // fails.
+            }
+        }
+    }
+
+    private void unmountAndExit(MountHolder holder, Path target) {
+        ExitCode code = ExitCode.DONE;
+        try {
+            boolean done;
+            try {
+                done = holder.unmount(ID, false, UNMOUNT_WAIT);
+            } catch (MountException e) {
+                if (e.kind() != MountException.Kind.BUSY) {
+                    throw e;
+                }
+                done = holder.unmount(ID, true, Duration.ZERO);
+            }
+            if (!done) {
+                session.warn(
+                        target + " is detached; its daemon stays until all files are closed and their writes are sent");
+            }
+        } catch (MountException e) {
+            session.warn(Reasons.of(e));
+            code = ExitCode.FAILED;
+        }
+        // A signal is the usual way to end the command, so it does not decide the exit code.
+        Runtime.getRuntime().halt(code.number());
+    }
+
+    private static ExitCode exitCodeOf(MountException failure) {
+        return switch (failure.kind()) {
+            case NOT_FOUND -> ExitCode.NOT_FOUND;
+            case INVALID -> ExitCode.USAGE;
+            case BUSY -> ExitCode.CONFLICT;
+            case UNAVAILABLE -> ExitCode.UNAVAILABLE;
+            case DENIED, FAILED -> ExitCode.FAILED;
+        };
+    }
+
+    /** Keeps a daemon running, and prints what it reports. */
+    private final class Events implements MountHolder.Listener {
+        private final DaemonLauncher launcher;
+        private final Path state;
+
+        Events(DaemonLauncher launcher, Path state) {
+            this.launcher = launcher;
+            this.state = state;
+        }
+
+        @Override
+        public void daemonMissing() {
+            Optional<Process> before = launcher.process();
+            try {
+                if (launcher.ensureRunning() && before.isPresent()) {
+                    session.warn("the daemon has ended with status "
+                            + before.get().exitValue() + ", and was started again; its log is in " + state);
+                }
+            } catch (IOException e) {
+                session.warn("cannot start the daemon: " + Reasons.of(e));
+            }
+        }
+
+        @Override
+        public void warning(MountSettings mount, String message) {
+            session.warn(message);
+        }
+
+        @Override
+        public void ended(MountSettings mount) {
+            session.info(mount.path() + " is unmounted");
+            ended.countDown();
+        }
+    }
+}
