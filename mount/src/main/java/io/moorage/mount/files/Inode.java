@@ -1,5 +1,7 @@
 package io.moorage.mount.files;
 
+import java.util.function.Predicate;
+import java.util.concurrent.TimeUnit;
 import io.moorage.mount.remote.Waiter;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
@@ -13,14 +15,20 @@ import org.jspecify.annotations.Nullable;
  * <p><b>The page cache.</b> The daemon cannot drop the kernel's pages (see {@code FuseDevice.expireAttributes}). The kernel drops them
  * itself when a file is opened, unless the daemon objects, and when the modification time changes, which it checks before each read. For
  * bytes that change under the same time, a reader is once shown a time that differs by a nanosecond.
+ *
+ * <p><b>Names.</b> The kernel keeps a name for a second, and does not tell by which name it opens a file. So the daemon lets it have only
+ * one name for a file at a time, and an open compares that with the file's present key.
  */
 @NullMarked
 public final class Inode {
     /** Attributes for the kernel, and whether it may keep them. */
     public record Shown(Stat stat, boolean cacheable) {}
 
-    private final long id;
-    private @Nullable Stat stat;
+    /** How long the kernel may use a name: its timeout, and some time for the reply to arrive. */
+private static final long NAME_LIFETIME_NANOS = TimeUnit.MILLISECONDS.toNanos(1100);
+
+private final long id;
+private @Nullable Stat stat;
     /** The stat was true at some moment after this time. */
     private long askedAt;
 
@@ -30,10 +38,12 @@ public final class Inode {
     private long pagesVersion = -1;
     /** Changes with the bytes, also with those that are not committed yet. */
     private long generation;
-    /** Of the key under which the kernel last found the file. */
-    private int keyHash;
+    /** Of the key under which the kernel last found the file, and of the directory's id and the name. */
+private int keyHash;
 
-    private long namedAt;
+private int linkHash;
+/** 0 if this daemon has not told the kernel any name. */
+private long namedAt;
     private int opens;
     private int removalsInFlight;
     private boolean removedHere;
@@ -108,19 +118,49 @@ public final class Inode {
         return current;
     }
 
-    synchronized void named(int hashOfKey) {
-        keyHash = hashOfKey;
-        namedAt = System.nanoTime();
-    }
+    static int linkHash(long directory, String name) {
+return 31 * Long.hashCode(directory) + name.hashCode();
+}
 
-    /** Returns true, once, if the key differs from the one under which the kernel found the file after a time. */
-    synchronized boolean hasMoved(String key, long since) {
-        boolean moved = namedAt > since && keyHash != key.hashCode() && !stat().unlinked();
-        keyHash = key.hashCode();
-        return moved;
-    }
+synchronized void named(int hashOfKey, int hashOfLink) {
+keyHash = hashOfKey;
+linkHash = hashOfLink;
+namedAt = System.nanoTime();
+}
 
-    synchronized void countOpens(int change) {
+/** Notes that the kernel is told a name again. Returns false if it is not the last one. */
+synchronized boolean namedAgain(int hashOfLink) {
+boolean same = namedAt != 0 && linkHash == hashOfLink;
+namedAt = same ? System.nanoTime() : namedAt;
+return same;
+}
+
+/** Returns how long the kernel may still know the file by another name, in milliseconds. */
+synchronized long otherNameLastsMs(int hashOfLink) {
+long left = namedAt + NAME_LIFETIME_NANOS - System.nanoTime();
+return namedAt == 0 || linkHash == hashOfLink || left <= 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(left) + 1;
+}
+
+/**
+ * For an open that starts now: returns the test that the file's key must pass. Names from before a time are not checked. If the
+ * name is unknown, as after a restart, the first open fails, so that the kernel looks it up.
+ */
+synchronized Predicate<String> expectedKey(long since) {
+if (namedAt == 0) {
+namedAt = System.nanoTime() - NAME_LIFETIME_NANOS;
+return key -> false;
+}
+int expected = keyHash;
+boolean inUse = namedAt > since && System.nanoTime() - namedAt < NAME_LIFETIME_NANOS;
+return key -> !inUse || key.hashCode() == expected;
+}
+
+    /** Whether the kernel has been told this key, as by a rename of this mount that overtook an open. */
+synchronized boolean isNamed(String key) {
+return keyHash == key.hashCode();
+}
+
+synchronized void countOpens(int change) {
         opens += change;
     }
 

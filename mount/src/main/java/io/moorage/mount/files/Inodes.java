@@ -1,5 +1,6 @@
 package io.moorage.mount.files;
 
+import io.moorage.api.s3.body.Payload;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.Waiter;
@@ -166,7 +167,7 @@ final class Inodes implements Closeable {
 
     /** Notes that the kernel is told a name. */
     void name(long directory, String name, Inode inode, int keyHash, long askedAt) {
-        inode.named(keyHash);
+        inode.named(keyHash, Inode.linkHash(directory, name));
         cache.names.put(
                 new MetadataCache.NameKey(token, directory, name), new MetadataCache.Named(inode.id(), askedAt));
     }

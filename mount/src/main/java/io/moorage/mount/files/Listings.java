@@ -132,7 +132,8 @@ public final class Listings {
             String text = new String(name, StandardCharsets.UTF_8);
             Inode inode = null;
             if (freshness.isFresh(Freshness.ofFile(stat.id()), askedAt)
-                    && freshness.isFresh(Freshness.ofName(directoryId, text), askedAt)) {
+                    && freshness.isFresh(Freshness.ofName(directoryId, text), askedAt)
+&& inodes.get(stat.id()).otherNameLastsMs(Inode.linkHash(directoryId, text)) == 0) {
                 inode = inodes.observe(stat, askedAt);
                 inodes.name(directoryId, text, inode, keyHash, askedAt);
             }

@@ -1,5 +1,6 @@
 package io.moorage.mount.files;
 
+import java.util.function.Predicate;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.CreateCall;
@@ -40,7 +41,7 @@ public final class Namespace {
         MetadataCache.Named named = inodes.named(directory, name);
         if (named != null && freshness.isFresh(Freshness.ofName(directory, name), named.askedAt())) {
             Inode inode = inodes.get(named.id());
-            if (inodes.isFresh(inode)) {
+            if (inodes.isFresh(inode) && inode.namedAgain(Inode.linkHash(directory, name))) {
                 return inode;
             }
         }
@@ -61,9 +62,23 @@ public final class Namespace {
         }
         inodes.rememberKey(file);
         Inode inode = inodes.observe(Stat.of(file), askedAt);
-        inodes.name(directory, name, inode, file.getKey().hashCode(), askedAt);
-        return inode;
-    }
+        if (awaitOtherName(waiter, inode, directory, name)) {
+return lookup(waiter, directory, name);
+}
+inodes.name(directory, name, inode, file.getKey().hashCode(), askedAt);
+return inode;
+}
+
+/** If another mount has renamed a file, waits up to a second until the kernel has let go of its old name. Returns whether it has waited. */
+private boolean awaitOtherName(Waiter waiter, Inode inode, long directory, String name) {
+long waitMs = inode.otherNameLastsMs(Inode.linkHash(directory, name));
+if (waitMs > 0) {
+// The old name must not be confirmed from the cache meanwhile.
+freshness.allChanged();
+waiter.sleep(waitMs);
+}
+return waitMs > 0;
+}
 
     public Inode create(Caller caller, CreateCall.Builder call) {
         long askedAt = System.nanoTime();
@@ -93,7 +108,8 @@ public final class Namespace {
             treeMovedAt = System.nanoTime();
             freshness.allChanged();
         }
-        added(call.getToDirectoryId(), call.getToName(), response.getFile(), askedAt);
+        awaitOtherName(caller, inodes.get(response.getFile().getPosix().getFileId()), call.getFromDirectoryId(), call.getFromName());
+added(call.getToDirectoryId(), call.getToName(), response.getFile(), askedAt);
     }
 
     /** Makes a change that takes a name from its file. The change gets the file's id if that is open here, and else 0. */
@@ -139,10 +155,10 @@ public final class Namespace {
         return inodes.change(caller, request, null);
     }
 
-    /** Whether another mount has renamed a file since the kernel found it, so that its old name may belong to another file. */
-    boolean hasMovedElsewhere(Inode inode, MountedFile file) {
-        return inode.hasMoved(file.getKey(), treeMovedAt);
-    }
+    /** For an open: returns the test that fails if another mount has renamed the file, so that its name may belong to another one. */
+Predicate<String> expectedKey(Inode inode) {
+return mount.isImmutable() ? key -> true : inode.expectedKey(treeMovedAt);
+}
 
     /** Lets the cluster free an unlinked file after its last close. If that fails, the end of the session frees it. */
     void releaseIfUnused(Inode inode) {

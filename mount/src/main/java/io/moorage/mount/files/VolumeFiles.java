@@ -1,5 +1,7 @@
 package io.moorage.mount.files;
 
+import io.moorage.protocol.v1.MountedFile;
+import java.util.function.Predicate;
 import com.google.protobuf.ByteString;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.Waiter;
@@ -132,8 +134,10 @@ public final class VolumeFiles implements Closeable {
         OpenFiles.Handle handle = openFiles.open(caller, fileId, writable);
         Inode inode = handle.inode;
         try {
-            inode.awaitRemovals(caller);
-            if (namespace.hasMovedElsewhere(inode, reads.askAtOpen(caller, handle))) {
+            Predicate<String> isExpected = namespace.expectedKey(inode);
+inode.awaitRemovals(caller);
+MountedFile file = reads.askAtOpen(caller, handle);
+if (!file.getUnlinked() && !isExpected.test(file.getKey()) && !inode.isNamed(file.getKey())) {
                 throw new Errno(Errno.ESTALE);
             }
         } catch (RuntimeException e) {

@@ -1,0 +1,118 @@
+package io.moorage.mount.files;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import net.jqwik.api.ForAll;
+import java.io.IOException;
+import io.moorage.mount.remote.MountClient;
+import net.jqwik.api.Property;
+import java.util.Random;
+import java.nio.file.StandardOpenOption;
+import io.moorage.protocol.v1.WriteCall;
+import io.moorage.protocol.v1.WriteRange;
+import java.time.Instant;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.util.List;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** What a batch sends equals its writes, applied in order: also when the next daemon reads it from a file that was cut at any byte. */
+class SpooledBatchProperties {
+    private record Write(int offset, byte[] bytes) {}
+
+    private Path directory;
+
+    @net.jqwik.api.lifecycle.BeforeTry
+    void createDirectory() throws IOException {
+        directory = Files.createTempDirectory("moorage-spool");
+    }
+
+    @net.jqwik.api.lifecycle.AfterTry
+    void deleteDirectory() throws IOException {
+        Files.deleteIfExists(directory.resolve("7"));
+        Files.delete(directory);
+    }
+
+    @Property(seed = "1", tries = 200)
+    void sendsItsWrites(@ForAll long seed, @ForAll boolean append) throws IOException {
+        Random random = new Random(seed);
+        List<Write> writes = new ArrayList<>();
+        List<Long> ends = new ArrayList<>();
+        SpooledBatch batch = SpooledBatch.create(directory, 7, 42, 9, append);
+        for (int i = random.nextInt(40); i >= 0; i--) {
+            Write write = new Write(random.nextInt(3000), new byte[1 + random.nextInt(200)]);
+            random.nextBytes(write.bytes());
+            writes.add(write);
+            batch.add(2L * writes.size(), write.offset(), Instant.ofEpochSecond(writes.size()), ByteBuffer.wrap(write.bytes()));
+            ends.add(Files.size(directory.resolve("7")));
+        }
+        assertSends(batch, writes, append, random);
+        batch.close();
+
+        long cut = random.nextLong(ends.get(ends.size() - 1) + 1);
+        try (FileChannel file = FileChannel.open(directory.resolve("7"), StandardOpenOption.WRITE)) {
+            file.truncate(cut);
+        }
+        int whole = (int) ends.stream().filter(end -> end <= cut).count();
+        SpooledBatch recovered = SpooledBatch.recover(directory.resolve("7"));
+        if (whole == 0) {
+            assertThat(recovered).isNull();
+            assertThat(directory).isEmptyDirectory();
+            return;
+        }
+        assertSends(recovered, writes.subList(0, whole), append, random);
+        assertThat(recovered.lastRequest()).isEqualTo(2L * whole);
+        assertThat(recovered.session()).isEqualTo(9);
+        assertThat(recovered.accepts(9, append, 1)).isFalse();
+        recovered.close();
+    }
+
+    @Property(seed = "1", tries = 1)
+    void staysWithinTheRangesOfOneCall() throws IOException {
+        SpooledBatch batch = SpooledBatch.create(directory, 7, 42, 9, false);
+        for (long offset = 0; batch.accepts(9, false, 1); offset += 2) {
+            batch.add(offset, offset, Instant.EPOCH, ByteBuffer.allocate(1));
+        }
+        assertThat(batch.toCall().getRangesCount()).isEqualTo(SpooledBatch.MAX_RANGES);
+        batch.close();
+    }
+
+    private static void assertSends(SpooledBatch batch, List<Write> writes, boolean append, Random random) {
+        // -1 stands for a byte that is not written.
+        int[] expected = new int[10_000];
+        Arrays.fill(expected, -1);
+        int end = 0;
+        for (Write write : writes) {
+            int start = append ? end : write.offset();
+            for (int i = 0; i < write.bytes().length; i++) {
+                expected[start + i] = write.bytes()[i] & 0xff;
+            }
+            end += write.bytes().length;
+        }
+        ByteBuffer payload = ByteBuffer.allocate((int) batch.length());
+        MountClient.Payload.Reader reader = batch.open();
+        while (payload.hasRemaining()) {
+            ByteBuffer part = ByteBuffer.allocate(1 + random.nextInt(300));
+            reader.fill(part);
+            payload.put(part.flip());
+        }
+        payload.flip();
+        int[] sent = new int[expected.length];
+        Arrays.fill(sent, -1);
+        WriteCall call = batch.toCall();
+        long previousEnd = -1;
+        for (WriteRange range : call.getRangesList()) {
+            assertThat(range.getOffset()).isGreaterThan(previousEnd);
+            previousEnd = range.getOffset() + range.getLength();
+            for (int i = (int) range.getOffset(); i < previousEnd; i++) {
+                sent[i] = payload.get() & 0xff;
+            }
+        }
+        assertThat(Arrays.mismatch(sent, expected)).isEqualTo(-1);
+        assertThat(call.getFileId()).isEqualTo(42);
+        assertThat(call.getAppend()).isEqualTo(append);
+        assertThat(call.getFields().getModified().getSeconds()).isEqualTo(writes.size());
+    }
+}

@@ -1,0 +1,26 @@
+package io.moorage.mount.state;
+
+import java.io.IOException;
+import java.util.Map;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import java.nio.file.Path;
+import static org.assertj.core.api.Assertions.assertThat;
+
+class KeyTableTest {
+    @Test
+    void findsKeysThatShareABucketAfterARestart(@TempDir Path directory) throws IOException {
+        Map<Long, String> keys = Map.of(1L, "", 1L + (1 << 20), "ä/b", 1L + (2 << 20), "c/", Long.MIN_VALUE, "d");
+        try (KeyTable table = new KeyTable(directory.resolve("keys"))) {
+            for (Map.Entry<Long, String> key : keys.entrySet()) {
+                table.put(key.getKey(), key.getValue());
+            }
+        }
+        try (KeyTable table = new KeyTable(directory.resolve("keys"))) {
+            for (Map.Entry<Long, String> key : keys.entrySet()) {
+                assertThat(table.get(key.getKey())).contains(key.getValue());
+            }
+            assertThat(table.get(1L + (3 << 20))).isEmpty();
+        }
+    }
+}
