@@ -128,9 +128,7 @@ public final class MountCommand extends CliCommand {
         } catch (NoSuchFileException e) {
             throw Failure.usage(path + " does not exist; create an empty directory there");
         }
-        if (KernelMounts.at(target)
-                .filter(top -> top.type().equals(KernelMounts.TYPE))
-                .isPresent()) {
+        if (isMounted(target)) {
             // The holder takes it over, replaces it if it is dead, or refuses it.
             return target;
         }
@@ -171,7 +169,7 @@ public final class MountCommand extends CliCommand {
                 Objects.requireNonNullElse(server.authorization(), ""));
     }
 
-    private void hold(MountSettings settings, Path state) throws MountException, InterruptedException {
+    private void hold(MountSettings settings, Path state) throws MountException, InterruptedException, IOException {
         // Only the ciphers of TLS repay the optimizing compiler; see docs/decisions/0011.
         List<String> jvmOptions =
                 settings.access().url().startsWith("https:") ? List.of() : List.of("-XX:TieredStopAtLevel=1");
@@ -179,8 +177,11 @@ public final class MountCommand extends CliCommand {
             Thread onSignal = new Thread(() -> unmountAndExit(holder, settings.path()));
             Runtime.getRuntime().addShutdownHook(onSignal);
             try {
+                // On a busy machine, the start of a JVM can take longer than the holder waits by itself.
+                holder.awaitDaemon(timeout());
                 announce(settings, holder.mount(settings), state);
                 renewUntilEnded(holder, settings.access());
+                removeIfDead(settings.path());
             } finally {
                 try {
                     Runtime.getRuntime().removeShutdownHook(onSignal);
@@ -221,6 +222,19 @@ public final class MountCommand extends CliCommand {
                 // fails.
             }
         }
+    }
+
+    /** `umount -f` of a mount that is in use ends its connection, but leaves it at its path. */
+    private static void removeIfDead(Path target) throws IOException {
+        if (isMounted(target) && KernelMounts.isDead(target)) {
+            KernelMounts.unmount(target, true);
+        }
+    }
+
+    private static boolean isMounted(Path target) throws IOException {
+        return KernelMounts.at(target)
+                .filter(top -> top.type().equals(KernelMounts.TYPE))
+                .isPresent();
     }
 
     private void unmountAndExit(MountHolder holder, Path target) {

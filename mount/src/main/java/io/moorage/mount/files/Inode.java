@@ -1,9 +1,9 @@
 package io.moorage.mount.files;
 
-import java.util.function.Predicate;
-import java.util.concurrent.TimeUnit;
 import io.moorage.mount.remote.Waiter;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -25,10 +25,10 @@ public final class Inode {
     public record Shown(Stat stat, boolean cacheable) {}
 
     /** How long the kernel may use a name: its timeout, and some time for the reply to arrive. */
-private static final long NAME_LIFETIME_NANOS = TimeUnit.MILLISECONDS.toNanos(1100);
+    private static final long NAME_LIFETIME_NANOS = TimeUnit.MILLISECONDS.toNanos(1100);
 
-private final long id;
-private @Nullable Stat stat;
+    private final long id;
+    private @Nullable Stat stat;
     /** The stat was true at some moment after this time. */
     private long askedAt;
 
@@ -39,11 +39,12 @@ private @Nullable Stat stat;
     /** Changes with the bytes, also with those that are not committed yet. */
     private long generation;
     /** Of the key under which the kernel last found the file, and of the directory's id and the name. */
-private int keyHash;
+    private int keyHash;
 
-private int linkHash;
-/** 0 if this daemon has not told the kernel any name. */
-private long namedAt;
+    private int linkHash;
+    /** 0 if this daemon has not told the kernel any name. */
+    private long namedAt;
+
     private int opens;
     private int removalsInFlight;
     private boolean removedHere;
@@ -119,48 +120,48 @@ private long namedAt;
     }
 
     static int linkHash(long directory, String name) {
-return 31 * Long.hashCode(directory) + name.hashCode();
-}
+        return 31 * Long.hashCode(directory) + name.hashCode();
+    }
 
-synchronized void named(int hashOfKey, int hashOfLink) {
-keyHash = hashOfKey;
-linkHash = hashOfLink;
-namedAt = System.nanoTime();
-}
+    synchronized void named(int hashOfKey, int hashOfLink) {
+        keyHash = hashOfKey;
+        linkHash = hashOfLink;
+        namedAt = System.nanoTime();
+    }
 
-/** Notes that the kernel is told a name again. Returns false if it is not the last one. */
-synchronized boolean namedAgain(int hashOfLink) {
-boolean same = namedAt != 0 && linkHash == hashOfLink;
-namedAt = same ? System.nanoTime() : namedAt;
-return same;
-}
+    /** Notes that the kernel is told a name again. Returns false if it is not the last one. */
+    synchronized boolean namedAgain(int hashOfLink) {
+        boolean same = namedAt != 0 && linkHash == hashOfLink;
+        namedAt = same ? System.nanoTime() : namedAt;
+        return same;
+    }
 
-/** Returns how long the kernel may still know the file by another name, in milliseconds. */
-synchronized long otherNameLastsMs(int hashOfLink) {
-long left = namedAt + NAME_LIFETIME_NANOS - System.nanoTime();
-return namedAt == 0 || linkHash == hashOfLink || left <= 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(left) + 1;
-}
+    /** Returns how long the kernel may still know the file by another name, in milliseconds. */
+    synchronized long otherNameLastsMs(int hashOfLink) {
+        long left = namedAt + NAME_LIFETIME_NANOS - System.nanoTime();
+        return namedAt == 0 || linkHash == hashOfLink || left <= 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(left) + 1;
+    }
 
-/**
- * For an open that starts now: returns the test that the file's key must pass. Names from before a time are not checked. If the
- * name is unknown, as after a restart, the first open fails, so that the kernel looks it up.
- */
-synchronized Predicate<String> expectedKey(long since) {
-if (namedAt == 0) {
-namedAt = System.nanoTime() - NAME_LIFETIME_NANOS;
-return key -> false;
-}
-int expected = keyHash;
-boolean inUse = namedAt > since && System.nanoTime() - namedAt < NAME_LIFETIME_NANOS;
-return key -> !inUse || key.hashCode() == expected;
-}
+    /**
+     * For an open that starts now: returns the test that the file's key must pass. Names from before a time are not checked. If the
+     * name is unknown, as after a restart, the first open fails, so that the kernel looks it up.
+     */
+    synchronized Predicate<String> expectedKey(long since) {
+        if (namedAt == 0) {
+            namedAt = System.nanoTime() - NAME_LIFETIME_NANOS;
+            return key -> false;
+        }
+        int expected = keyHash;
+        boolean inUse = namedAt > since && System.nanoTime() - namedAt < NAME_LIFETIME_NANOS;
+        return key -> !inUse || key.hashCode() == expected;
+    }
 
     /** Whether the kernel has been told this key, as by a rename of this mount that overtook an open. */
-synchronized boolean isNamed(String key) {
-return keyHash == key.hashCode();
-}
+    synchronized boolean isNamed(String key) {
+        return keyHash == key.hashCode();
+    }
 
-synchronized void countOpens(int change) {
+    synchronized void countOpens(int change) {
         opens += change;
     }
 

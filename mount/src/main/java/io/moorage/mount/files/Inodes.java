@@ -1,6 +1,5 @@
 package io.moorage.mount.files;
 
-import io.moorage.api.s3.body.Payload;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.Waiter;

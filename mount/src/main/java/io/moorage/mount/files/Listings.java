@@ -133,7 +133,7 @@ public final class Listings {
             Inode inode = null;
             if (freshness.isFresh(Freshness.ofFile(stat.id()), askedAt)
                     && freshness.isFresh(Freshness.ofName(directoryId, text), askedAt)
-&& inodes.get(stat.id()).otherNameLastsMs(Inode.linkHash(directoryId, text)) == 0) {
+                    && inodes.get(stat.id()).otherNameLastsMs(Inode.linkHash(directoryId, text)) == 0) {
                 inode = inodes.observe(stat, askedAt);
                 inodes.name(directoryId, text, inode, keyHash, askedAt);
             }

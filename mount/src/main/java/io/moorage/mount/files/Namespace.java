@@ -1,6 +1,5 @@
 package io.moorage.mount.files;
 
-import java.util.function.Predicate;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.CreateCall;
@@ -13,6 +12,7 @@ import io.moorage.protocol.v1.ReleaseCall;
 import io.moorage.protocol.v1.RemoveCall;
 import java.util.concurrent.Executor;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -63,22 +63,22 @@ public final class Namespace {
         inodes.rememberKey(file);
         Inode inode = inodes.observe(Stat.of(file), askedAt);
         if (awaitOtherName(waiter, inode, directory, name)) {
-return lookup(waiter, directory, name);
-}
-inodes.name(directory, name, inode, file.getKey().hashCode(), askedAt);
-return inode;
-}
+            return lookup(waiter, directory, name);
+        }
+        inodes.name(directory, name, inode, file.getKey().hashCode(), askedAt);
+        return inode;
+    }
 
-/** If another mount has renamed a file, waits up to a second until the kernel has let go of its old name. Returns whether it has waited. */
-private boolean awaitOtherName(Waiter waiter, Inode inode, long directory, String name) {
-long waitMs = inode.otherNameLastsMs(Inode.linkHash(directory, name));
-if (waitMs > 0) {
-// The old name must not be confirmed from the cache meanwhile.
-freshness.allChanged();
-waiter.sleep(waitMs);
-}
-return waitMs > 0;
-}
+    /** If another mount has renamed a file, waits up to a second until the kernel has let go of its old name. Returns whether it has waited. */
+    private boolean awaitOtherName(Waiter waiter, Inode inode, long directory, String name) {
+        long waitMs = inode.otherNameLastsMs(Inode.linkHash(directory, name));
+        if (waitMs > 0) {
+            // The old name must not be confirmed from the cache meanwhile.
+            freshness.allChanged();
+            waiter.sleep(waitMs);
+        }
+        return waitMs > 0;
+    }
 
     public Inode create(Caller caller, CreateCall.Builder call) {
         long askedAt = System.nanoTime();
@@ -108,8 +108,12 @@ return waitMs > 0;
             treeMovedAt = System.nanoTime();
             freshness.allChanged();
         }
-        awaitOtherName(caller, inodes.get(response.getFile().getPosix().getFileId()), call.getFromDirectoryId(), call.getFromName());
-added(call.getToDirectoryId(), call.getToName(), response.getFile(), askedAt);
+        awaitOtherName(
+                caller,
+                inodes.get(response.getFile().getPosix().getFileId()),
+                call.getFromDirectoryId(),
+                call.getFromName());
+        added(call.getToDirectoryId(), call.getToName(), response.getFile(), askedAt);
     }
 
     /** Makes a change that takes a name from its file. The change gets the file's id if that is open here, and else 0. */
@@ -156,9 +160,9 @@ added(call.getToDirectoryId(), call.getToName(), response.getFile(), askedAt);
     }
 
     /** For an open: returns the test that fails if another mount has renamed the file, so that its name may belong to another one. */
-Predicate<String> expectedKey(Inode inode) {
-return mount.isImmutable() ? key -> true : inode.expectedKey(treeMovedAt);
-}
+    Predicate<String> expectedKey(Inode inode) {
+        return mount.isImmutable() ? key -> true : inode.expectedKey(treeMovedAt);
+    }
 
     /** Lets the cluster free an unlinked file after its last close. If that fails, the end of the session frees it. */
     void releaseIfUnused(Inode inode) {

@@ -1,12 +1,11 @@
 package io.moorage.mount.files;
 
-import io.moorage.protocol.v1.MountedFile;
-import java.util.function.Predicate;
 import com.google.protobuf.ByteString;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.CreateCall;
 import io.moorage.protocol.v1.ExtendedAttribute;
+import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.RangeLock;
 import java.io.Closeable;
 import java.io.IOException;
@@ -14,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -135,9 +135,9 @@ public final class VolumeFiles implements Closeable {
         Inode inode = handle.inode;
         try {
             Predicate<String> isExpected = namespace.expectedKey(inode);
-inode.awaitRemovals(caller);
-MountedFile file = reads.askAtOpen(caller, handle);
-if (!file.getUnlinked() && !isExpected.test(file.getKey()) && !inode.isNamed(file.getKey())) {
+            inode.awaitRemovals(caller);
+            MountedFile file = reads.askAtOpen(caller, handle);
+            if (!file.getUnlinked() && !isExpected.test(file.getKey()) && !inode.isNamed(file.getKey())) {
                 throw new Errno(Errno.ESTALE);
             }
         } catch (RuntimeException e) {
@@ -183,8 +183,12 @@ if (!file.getUnlinked() && !isExpected.test(file.getKey()) && !inode.isNamed(fil
 
     public void sync(Caller caller, long number) {
         OpenFiles.Handle handle = openFiles.get(number);
-        handle.impatient = true;
-        writeBack.drain(caller, handle.inode.id());
+        try {
+            writeBack.drain(caller, handle.inode.id());
+        } catch (Errno e) {
+            handle.impatient = true;
+            throw e;
+        }
         handle.impatient = false;
         openFiles.reportToSync(handle);
     }

@@ -17,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Deque;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -277,7 +278,7 @@ public final class MountClient {
 
     /** Closes the connections that were idle for at least a time. */
     public void closeIdle(long idleMs) {
-        for (ApiConnection connection : idle) {
+        for (ApiConnection connection : List.copyOf(idle)) {
             if (connection.silentMs() >= idleMs && idle.remove(connection)) {
                 connection.close();
             }

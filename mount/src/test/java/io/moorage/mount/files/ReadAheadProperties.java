@@ -1,14 +1,15 @@
 package io.moorage.mount.files;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.moorage.mount.budget.BufferPool;
-import java.nio.ByteBuffer;
 import io.moorage.mount.budget.DaemonBudget;
 import java.io.EOFException;
-import net.jqwik.api.ForAll;
 import java.io.IOException;
-import net.jqwik.api.Property;
+import java.nio.ByteBuffer;
 import java.util.Random;
-import static org.assertj.core.api.Assertions.assertThat;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
 
 /** Read-ahead gives the present bytes or none, whatever is read, changed or fails, and returns all its buffers. */
 class ReadAheadProperties {

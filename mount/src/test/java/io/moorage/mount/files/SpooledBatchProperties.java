@@ -1,25 +1,27 @@
 package io.moorage.mount.files;
 
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import net.jqwik.api.ForAll;
-import java.io.IOException;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.moorage.mount.remote.MountClient;
-import net.jqwik.api.Property;
-import java.util.Random;
-import java.nio.file.StandardOpenOption;
 import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
-import java.time.Instant;
-import java.nio.file.Path;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.Random;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
 
 /** What a batch sends equals its writes, applied in order: also when the next daemon reads it from a file that was cut at any byte. */
 class SpooledBatchProperties {
+    @SuppressWarnings("ArrayRecordComponent")
     private record Write(int offset, byte[] bytes) {}
 
     private Path directory;
@@ -45,7 +47,11 @@ class SpooledBatchProperties {
             Write write = new Write(random.nextInt(3000), new byte[1 + random.nextInt(200)]);
             random.nextBytes(write.bytes());
             writes.add(write);
-            batch.add(2L * writes.size(), write.offset(), Instant.ofEpochSecond(writes.size()), ByteBuffer.wrap(write.bytes()));
+            batch.add(
+                    2L * writes.size(),
+                    write.offset(),
+                    Instant.ofEpochSecond(writes.size()),
+                    ByteBuffer.wrap(write.bytes()));
             ends.add(Files.size(directory.resolve("7")));
         }
         assertSends(batch, writes, append, random);

@@ -1,16 +1,16 @@
 package io.moorage.mount.fuse;
 
-import java.nio.ByteBuffer;
-import io.moorage.mount.remote.ChangeIds;
-import java.io.IOException;
-import io.moorage.mount.state.MountCounters;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import java.nio.file.Path;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.mount.remote.ChangeIds;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
+import io.moorage.mount.state.MountCounters;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class RequestJournalTest {
     private static final String INCARNATION = "0123456789abcdef0123456789abcdef";
