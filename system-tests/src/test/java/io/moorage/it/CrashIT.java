@@ -115,7 +115,8 @@ class CrashIT {
         try (OutputStream input = put.process().getOutputStream()) {
             input.write(newContent, 0, NEW_SIZE / 2);
             input.flush();
-            cluster.run("node", "stop", leader(), "--signal", "KILL").succeeded();
+            cluster.run("node", "stop", cluster.leaderOf("kept"), "--signal", "KILL")
+                    .succeeded();
             input.write(newContent, NEW_SIZE / 2, NEW_SIZE - NEW_SIZE / 2);
         } catch (IOException e) {
             // The command has failed already; its exit code is checked below.
@@ -169,17 +170,6 @@ class CrashIT {
             assertThat(files.size("big")).isIn(-1L, (long) OLD_SIZE, (long) NEW_SIZE);
         }
         return null;
-    }
-
-    private String leader() throws Exception {
-        JsonNode volume =
-                cluster.run("volume", "show", "kept", "--json").succeeded().json();
-        for (JsonNode replica : volume.path("status").path("replicas")) {
-            if (replica.path("role").asText().equals("leader")) {
-                return replica.path("node").asText();
-            }
-        }
-        throw new AssertionError("no leader: " + volume);
     }
 
     /** Returns one command for all processes, so that none of them notices the death of another. */

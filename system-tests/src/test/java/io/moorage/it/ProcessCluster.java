@@ -130,6 +130,17 @@ final class ProcessCluster implements AutoCloseable {
         return ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
     }
 
+    /** Returns the name of the node that leads the home group of a volume. */
+    String leaderOf(String name) throws Exception {
+        JsonNode volume = run("volume", "show", name, "--json").succeeded().json();
+        for (JsonNode replica : volume.path("status").path("replicas")) {
+            if (replica.path("role").asText().equals("leader")) {
+                return replica.path("node").asText();
+            }
+        }
+        throw new AssertionError("no leader: " + volume);
+    }
+
     /** Starts another API server, which {@link #otherRest} calls. */
     Process startOtherApiServer(int heapMiB) throws IOException {
         ObjectNode settings = (ObjectNode)
