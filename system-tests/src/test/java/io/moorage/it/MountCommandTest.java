@@ -1,0 +1,242 @@
+package io.moorage.it;
+
+import static io.moorage.it.RestClient.assertStatus;
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.awaitility.Awaitility.await;
+
+import io.moorage.mount.state.MountCounters;
+import io.moorage.protocol.v1.CloseSessionCall;
+import io.moorage.protocol.v1.MountRequest;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Two mounts of one volume, through the kernel. {@code MountIT} adds other programs, and faults of the cluster. */
+@ExtendWith(S3Fixture.class)
+@EnabledIf("io.moorage.it.MountProcess#isPossible")
+@Timeout(value = 3, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class MountCommandTest {
+    private static final String VOLUME = "kernel-mounts";
+    private static final String URL = "/storage/volumes/" + VOLUME;
+
+    @TempDir
+    static Path directory;
+
+    private static RestClient rest;
+    private static Map<String, String> environment;
+    private static MountProcess first;
+    /** Its daemons behave as on a kernel that cannot send requests again. */
+    private static MountProcess second;
+
+    @BeforeAll
+    static void mount() throws Exception {
+        rest = new RestClient(S3Fixture.api().toString());
+        assertStatus(json("POST", "/storage/volumes", "{'name':'" + VOLUME + "','mountable':true}"), 201);
+        Path credentials = directory.resolve("credentials");
+        new io.moorage.cli.rest.AccessKey(
+                        S3Fixture.alice().id(), S3Fixture.alice().secret())
+                .write(credentials);
+        environment = Map.of("MOORAGE_API", S3Fixture.api().toString(), "MOORAGE_CREDENTIALS", credentials.toString());
+        Map<String, String> oldKernel = new HashMap<>(environment);
+        oldKernel.put("JAVA_TOOL_OPTIONS", "-Dmoorage.mount.withoutResend=true");
+        first = new MountProcess(directory.resolve("first"), environment, VOLUME);
+        second = new MountProcess(directory.resolve("second"), oldKernel, VOLUME);
+        first.awaitMounted();
+        second.awaitMounted();
+    }
+
+    @AfterAll
+    static void unmount() throws Exception {
+        try (MountProcess one = first;
+                MountProcess other = second) {
+            assertThat(one.stop()).as(one.messages()).isZero();
+            assertThat(one.path()).isEmptyDirectory();
+            assertThat(one.state().resolve("mounts")).isEmptyDirectory();
+        }
+    }
+
+    private static HttpResponse<byte[]> json(String method, String path, String body) throws Exception {
+        return rest.send(method, path, body.replace('\'', '"'), "Content-Type", "application/json");
+    }
+
+    private static void write(FileChannel file, String text) throws IOException {
+        file.write(StandardCharsets.UTF_8.encode(text));
+    }
+
+    private static String read(FileChannel file) throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocate(100);
+        file.read(buffer, 0);
+        return StandardCharsets.UTF_8.decode(buffer.flip()).toString();
+    }
+
+    @Test
+    void anOpenSeesWhatWasClosedElsewhere() throws Exception {
+        Files.writeString(first.resolve("log"), "one");
+        assertThat(second.resolve("log")).hasContent("one");
+
+        FileTime time = Files.getLastModifiedTime(first.resolve("log"));
+        Files.setLastModifiedTime(Files.writeString(first.resolve("log"), "two"), time);
+        assertThat(Files.readString(second.resolve("log"))).isEqualTo("two");
+
+        Files.move(first.resolve("log"), first.resolve("log.1"));
+        Files.writeString(first.resolve("log"), "three");
+        assertThat(Files.readString(second.resolve("log.1"))).isEqualTo("two");
+        assertThat(Files.readString(second.resolve("log"))).isEqualTo("three");
+
+        assertThat(rest.files(VOLUME).get("log"))
+                .asString(StandardCharsets.UTF_8)
+                .isEqualTo("three");
+        assertThat(rest.files(VOLUME).put("log", "a longer text".getBytes(StandardCharsets.UTF_8)))
+                .isEqualTo(200);
+        assertThat(Files.readString(second.resolve("log"))).isEqualTo("a longer text");
+
+        Files.delete(first.resolve("log"));
+        await().until(() -> Files.notExists(second.resolve("log")));
+    }
+
+    @Test
+    void writersLoseNothingOfEachOther() throws Exception {
+        try (FileChannel one = FileChannel.open(first.resolve("appended"), CREATE, APPEND);
+                FileChannel other = FileChannel.open(second.resolve("appended"), APPEND)) {
+            write(one, "first\n");
+            write(other, "second\n");
+        }
+        assertThat(Files.readAllLines(first.resolve("appended"))).containsExactlyInAnyOrder("first", "second");
+
+        try (FileChannel one = FileChannel.open(first.resolve("ranges"), CREATE, READ, WRITE);
+                FileChannel other = FileChannel.open(second.resolve("ranges"), READ, WRITE)) {
+            write(one, "ab");
+            write(other.position(3), "cd");
+        }
+        assertThat(Files.readString(second.resolve("ranges"))).isEqualTo("ab\0cd");
+    }
+
+    @Test
+    void aLockExcludesOtherMountsAndRefreshesTheirPages() throws Exception {
+        FileTime time = Files.getLastModifiedTime(Files.writeString(first.resolve("locked"), "old"));
+        try (FileChannel one = FileChannel.open(first.resolve("locked"), READ, WRITE);
+                FileChannel other = FileChannel.open(second.resolve("locked"), READ, WRITE)) {
+            assertThat(read(other)).isEqualTo("old");
+            FileLock lock = one.lock(0, 10, false);
+            assertThat(other.tryLock(9, 1, true)).isNull();
+            other.lock(10, 1, false).release();
+            write(one, "new");
+            Files.setLastModifiedTime(first.resolve("locked"), time);
+            lock.release();
+            other.lock();
+            assertThat(read(other)).isEqualTo("new");
+        }
+        try (FileChannel one = FileChannel.open(first.resolve("locked"), WRITE)) {
+            assertThat(one.tryLock()).isNotNull();
+        }
+    }
+
+    @Test
+    void openFilesOutliveDaemonsAndHolders() throws Exception {
+        Path many = Files.createDirectory(first.resolve("many"));
+        for (int i = 0; i < 3; i++) {
+            Files.createFile(many.resolve("file-" + i));
+        }
+        try (FileChannel log = FileChannel.open(first.resolve("survivor"), CREATE, APPEND);
+                FileChannel unlinked = FileChannel.open(first.resolve("unlinked"), CREATE, READ, WRITE);
+                FileChannel rival = FileChannel.open(second.resolve("survivor"), READ, WRITE);
+                DirectoryStream<Path> listing = Files.newDirectoryStream(many)) {
+            Iterator<Path> names = listing.iterator();
+            names.next();
+            Files.delete(first.resolve("unlinked"));
+            FileLock lock = log.lock();
+            Future<FileLock> waiting = ForkJoinPool.commonPool().submit(() -> rival.lock());
+            write(unlinked, "nameless");
+            write(log, "1");
+            first.endDaemon(true);
+            second.endDaemon(true);
+            write(log, "2");
+            first.replaceHolderAndDaemon();
+            write(log, "3");
+
+            assertThat(read(unlinked)).isEqualTo("nameless");
+            assertThat(names).toIterable().hasSize(2);
+            assertThat(waiting).isNotDone();
+            lock.release();
+            assertThat(waiting.get().isValid()).isTrue();
+            assertThat(read(rival)).isEqualTo("123");
+        }
+    }
+
+    @Test
+    void refusedBytesAreReportedUntilAnFsyncHasDoneSo() throws Exception {
+        assertStatus(json("PATCH", URL, "{'quota':{'bytes':1048576}}"), 200);
+        try (FileChannel file = FileChannel.open(first.resolve("large"), CREATE, WRITE)) {
+            assertThatIOException()
+                    .isThrownBy(() -> Files.write(first.resolve("large"), new byte[2 << 20]))
+                    .withMessageContaining("quota");
+            assertThatIOException().isThrownBy(() -> file.force(false)).withMessageContaining("quota");
+            write(file, "fits");
+        }
+        assertThat(Files.readString(second.resolve("large"))).startsWith("fits");
+        await().until(() -> first.messages().contains("were not stored"));
+    }
+
+    @Test
+    void aMountThatLostItsLeaseGetsErrorsAndItsLateWritesAreRefused() throws Exception {
+        FileChannel file = FileChannel.open(Files.writeString(first.resolve("fenced"), "safe"), WRITE);
+        file.lock();
+        MountCalls calls = new MountCalls(S3Fixture.api(), S3Fixture.alice(), VOLUME, "");
+        try (Stream<Path> mounts = Files.list(first.state().resolve("mounts"))) {
+            calls.session = new MountCounters(mounts.findAny().orElseThrow()).get(MountCounters.Value.SESSION);
+        }
+        calls.ok(MountRequest.newBuilder().setCloseSession(CloseSessionCall.getDefaultInstance()));
+
+        assertThatIOException().isThrownBy(() -> {
+            write(file, "late");
+            file.force(false);
+        });
+        assertThatIOException().isThrownBy(() -> write(file, "later"));
+        assertThatIOException().isThrownBy(file::close);
+
+        assertThat(Files.readString(second.resolve("fenced"))).isEqualTo("safe");
+        assertThat(Files.writeString(first.resolve("fenced"), "again")).hasContent("again");
+    }
+
+    @Test
+    void aDirectoryOfASnapshotIsReadOnly() throws Exception {
+        Files.writeString(Files.createDirectories(first.resolve("kept/deep")).resolve("file"), "then");
+        assertStatus(json("POST", URL + "/snapshots", "{'name':'kernel-then'}"), 201);
+        Files.writeString(first.resolve("kept/deep/file"), "now");
+
+        try (MountProcess earlier =
+                new MountProcess(directory.resolve("earlier"), environment, VOLUME + "@kernel-then:kept")) {
+            assertThat(earlier.awaitMounted().path().toFile().list()).containsExactly("deep");
+            assertThat(earlier.resolve("deep/file")).hasContent("then");
+            assertThatIOException()
+                    .isThrownBy(() -> Files.delete(earlier.resolve("deep/file")))
+                    .withMessageContaining("Read-only");
+        }
+    }
+}
