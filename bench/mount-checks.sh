@@ -16,8 +16,8 @@ trap 'rm -rf "$scratch"' EXIT
 
 # The tests of pjdfstest that may fail. docs/mounts.md has the reasons.
 exceptions=(
-  '::(block|char)$|^mknod::(device_files|changed_time_fields_success)$' # devices
-  '^link::|^rename::(preserve_metadata|to_multiply_linked)|^unlink::update_ctime' # hard links
+  '::(block|char)$' # devices
+  '^link::|^rename::(preserve_metadata|to_multiply_linked)|^unlink::(update_ctime_success|unchanged_ctime_failed)' # hard links
   '^rename::updates_link_parent$' # the link count of a directory
   '^utimensat::(changes_timestamps|subsecond|y2038|utime_omit|follow_symlink)' # access times
   '::enametoolong_path$' # paths of more than 1,280 bytes
