@@ -32,6 +32,7 @@ nav:
       - how-to/run-on-kubernetes.md
       - how-to/upgrade.md
       - how-to/come-from-minio.md
+      - how-to/mount-a-volume.md
       - how-to/encrypt-a-volume.md
       - how-to/save-space.md
       - how-to/cache-hot-data.md
@@ -66,6 +67,7 @@ nav:
   - Explanation:
       - architecture.md
       - reliability.md
+      - mounts.md
       - security.md
       - performance.md
       - scaling.md
