@@ -42,7 +42,7 @@ final class FileLocks {
 
     private final MountContext mount;
     private final Inodes inodes;
-    private final OpenFiles openFiles;
+    private final HandleTable openFiles;
     private final WriteBack writeBack;
     private final Executor background;
     private final SlotFile slots;
@@ -53,7 +53,7 @@ final class FileLocks {
     /** Counts unlocks by the hash of the file id, so that waiters of this mount need not wait for their next poll. */
     private final long[] unlocks = new long[64];
 
-    FileLocks(MountContext mount, Inodes inodes, OpenFiles openFiles, WriteBack writeBack, Executor background)
+    FileLocks(MountContext mount, Inodes inodes, HandleTable openFiles, WriteBack writeBack, Executor background)
             throws IOException {
         this.mount = mount;
         this.inodes = inodes;
@@ -73,7 +73,7 @@ final class FileLocks {
     }
 
     /** Returns a lock that is in the way; its mode is unspecified if there is none. The pid of another mount's lock is 0. */
-    RangeLock test(Caller caller, OpenFiles.Handle handle, RangeLock lock) {
+    RangeLock test(Caller caller, HandleTable.Handle handle, RangeLock lock) {
         long fileId = handle.inode.id();
         long session = mount.lease().open(caller);
         freeAbandoned(caller, fileId);
@@ -87,7 +87,7 @@ final class FileLocks {
     }
 
     /** Locks or unlocks. If another owner is in the way, it fails with EAGAIN, or polls until the caller gets a signal. */
-    void set(Caller caller, OpenFiles.Handle handle, RangeLock lock, boolean waits) {
+    void set(Caller caller, HandleTable.Handle handle, RangeLock lock, boolean waits) {
         int stripe = stripeOf(handle.inode.id());
         long seen = unlocksOf(stripe);
         if (trySet(caller, handle, lock)) {
@@ -119,7 +119,7 @@ final class FileLocks {
         return unlocks[stripe];
     }
 
-    private boolean trySet(Caller caller, OpenFiles.Handle handle, RangeLock lock) {
+    private boolean trySet(Caller caller, HandleTable.Handle handle, RangeLock lock) {
         long fileId = handle.inode.id();
         boolean unlocking = lock.getMode() == RangeLock.Mode.MODE_UNSPECIFIED;
         enter(caller, fileId);
@@ -177,7 +177,7 @@ final class FileLocks {
     }
 
     /** For the last close of a handle, which ends its flock and open file description locks. */
-    synchronized void abandonHandle(OpenFiles.Handle handle) {
+    synchronized void abandonHandle(HandleTable.Handle handle) {
         abandon(handle.inode.id(), owner -> owner.handle() == handle.number);
         cleanLater(handle.inode.id());
     }
@@ -255,7 +255,7 @@ final class FileLocks {
         List.copyOf(owners.values()).forEach(this::remove);
     }
 
-    private synchronized Owner add(OpenFiles.Handle handle, RangeLock lock) {
+    private synchronized Owner add(HandleTable.Handle handle, RangeLock lock) {
         int slot = mount.budget().hasRoomForOpenFile() ? slots.allocate() : -1;
         if (slot < 0) {
             throw new Errno(Errno.ENOLCK);

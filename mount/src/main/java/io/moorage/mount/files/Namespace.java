@@ -24,12 +24,12 @@ public final class Namespace {
     private final MountContext mount;
     private final Inodes inodes;
     private final Freshness freshness;
-    private final OpenFiles openFiles;
+    private final HandleTable openFiles;
     private final Executor background;
     /** When this mount last renamed a directory, which changed the keys of files that the kernel knows. */
     private volatile long treeMovedAt;
 
-    Namespace(MountContext mount, Inodes inodes, Freshness freshness, OpenFiles openFiles, Executor background) {
+    Namespace(MountContext mount, Inodes inodes, Freshness freshness, HandleTable openFiles, Executor background) {
         this.mount = mount;
         this.inodes = inodes;
         this.freshness = freshness;

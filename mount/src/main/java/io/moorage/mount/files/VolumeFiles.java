@@ -32,9 +32,9 @@ public final class VolumeFiles implements Closeable {
     private final MountContext mount;
     private final Freshness freshness;
     private final Inodes inodes;
-    private final OpenFiles openFiles;
+    private final HandleTable openFiles;
     private final WriteBack writeBack;
-    private final FileReads reads;
+    private final HandleReads reads;
     private final FileLocks locks;
     private final FileChanges changes;
     private final Namespace namespace;
@@ -46,9 +46,9 @@ public final class VolumeFiles implements Closeable {
         Executor background = mount.budget().newShare(MAX_BACKGROUND_CALLS);
         freshness = new Freshness(mount.isImmutable());
         inodes = new Inodes(mount, cache, freshness);
-        openFiles = new OpenFiles(mount, inodes);
+        openFiles = new HandleTable(mount, inodes);
         writeBack = new WriteBack(mount, inodes, openFiles);
-        reads = new FileReads(mount, inodes, writeBack);
+        reads = new HandleReads(mount, inodes, writeBack);
         locks = new FileLocks(mount, inodes, openFiles, writeBack, background);
         changes = new FileChanges(inodes, writeBack);
         namespace = new Namespace(mount, inodes, freshness, openFiles, background);
@@ -131,7 +131,7 @@ public final class VolumeFiles implements Closeable {
         if (writable) {
             mount.lease().open(caller);
         }
-        OpenFiles.Handle handle = openFiles.open(caller, fileId, writable);
+        HandleTable.Handle handle = openFiles.open(caller, fileId, writable);
         Inode inode = handle.inode;
         try {
             Predicate<String> isExpected = namespace.expectedKey(inode);
@@ -167,7 +167,7 @@ public final class VolumeFiles implements Closeable {
 
     /** The second half of a write. It succeeds also if it is interrupted, because its bytes are accepted. */
     public void completeWrite(Caller caller, long number, boolean dropsPrivileges) {
-        OpenFiles.Handle handle = openFiles.get(number);
+        HandleTable.Handle handle = openFiles.get(number);
         try {
             if (dropsPrivileges) {
                 changes.dropPrivileges(caller, handle.inode);
@@ -182,7 +182,7 @@ public final class VolumeFiles implements Closeable {
     }
 
     public void sync(Caller caller, long number) {
-        OpenFiles.Handle handle = openFiles.get(number);
+        HandleTable.Handle handle = openFiles.get(number);
         try {
             writeBack.drain(caller, handle.inode.id());
         } catch (Errno e) {
@@ -200,7 +200,7 @@ public final class VolumeFiles implements Closeable {
 
     /** For each close(2). If it is interrupted, bytes are still committed and locks freed, in the background. */
     public void flush(Caller caller, long number, long lockOwner) {
-        OpenFiles.Handle handle = openFiles.get(number);
+        HandleTable.Handle handle = openFiles.get(number);
         locks.abandonProcess(handle.inode.id(), lockOwner);
         if (handle.writable) {
             writeBack.drain(caller, handle.inode.id());
@@ -213,7 +213,7 @@ public final class VolumeFiles implements Closeable {
 
     /** For the end of a handle, which no program waits for. Never waits. */
     public void release(long number) {
-        OpenFiles.Handle handle = openFiles.find(number);
+        HandleTable.Handle handle = openFiles.find(number);
         if (handle != null) {
             locks.abandonHandle(handle);
             openFiles.close(handle);
@@ -234,7 +234,7 @@ public final class VolumeFiles implements Closeable {
         openFiles.checkNotFenced(openFiles.get(handle));
     }
 
-    private OpenFiles.Handle usable(long handle) {
+    private HandleTable.Handle usable(long handle) {
         checkUsable(handle);
         return openFiles.get(handle);
     }

@@ -67,7 +67,7 @@ final class WriteBack {
 
     private final MountContext mount;
     private final Inodes inodes;
-    private final OpenFiles openFiles;
+    private final HandleTable openFiles;
     private final Path spool;
     private final Executor uploaders;
     private final Map<Long, DirtyFile> files = new HashMap<>();
@@ -75,7 +75,7 @@ final class WriteBack {
     private long cost;
 
     /** Reads the spool of an earlier daemon. Its batches are sent from the first {@link #tick} on. */
-    WriteBack(MountContext mount, Inodes inodes, OpenFiles openFiles) throws IOException {
+    WriteBack(MountContext mount, Inodes inodes, HandleTable openFiles) throws IOException {
         this.mount = mount;
         this.inodes = inodes;
         this.openFiles = openFiles;
@@ -105,7 +105,12 @@ final class WriteBack {
 
     /** Accepts a write without waiting for the cluster. */
     synchronized void accept(
-            Caller caller, OpenFiles.Handle handle, long offset, ByteBuffer data, boolean append, boolean takesError) {
+            Caller caller,
+            HandleTable.Handle handle,
+            long offset,
+            ByteBuffer data,
+            boolean append,
+            boolean takesError) {
         // A lost session fences handles before it is replaced, so the session is read first.
         long session = mount.lease().current();
         openFiles.checkNotFenced(handle);

@@ -50,12 +50,15 @@ public final class FuseDevice implements AutoCloseable {
      * @return its length; 0 if there is none; -1 if the file system is gone
      */
     public int read(ByteBuffer buffer) {
-        int length = (int) Libc.read(connection.number(), address(buffer), buffer.capacity());
-        Reference.reachabilityFence(buffer);
-        if (length >= 0) {
-            return length;
+        try {
+            int length = (int) Libc.read(connection.number(), address(buffer), buffer.capacity());
+            if (length >= 0) {
+                return length;
+            }
+            return connection.isDisconnected() ? -1 : 0;
+        } finally {
+            Reference.reachabilityFence(buffer);
         }
-        return connection.isDisconnected() ? -1 : 0;
     }
 
     /** Answers a request. One that the kernel does not wait for is ignored. */
@@ -78,8 +81,8 @@ public final class FuseDevice implements AutoCloseable {
         long stamp = use.readLock();
         try {
             Libc.writev(connection.number(), vector, parts.size() + 1);
-            Reference.reachabilityFence(parts);
         } finally {
+            Reference.reachabilityFence(parts);
             use.unlockRead(stamp);
         }
     }

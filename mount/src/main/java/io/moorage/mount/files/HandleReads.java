@@ -15,7 +15,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** Reads bytes for open files: from their {@link ReadAhead}, or else from the cluster. Thread-safe. */
 @NullMarked
-final class FileReads {
+final class HandleReads {
     /** The call that checks a file at its opening also brings its bytes, if it is this small. */
     private static final int SMALL_FILE_BYTES = 128 * 1024;
 
@@ -23,14 +23,14 @@ final class FileReads {
     private final Inodes inodes;
     private final WriteBack writeBack;
 
-    FileReads(MountContext mount, Inodes inodes, WriteBack writeBack) {
+    HandleReads(MountContext mount, Inodes inodes, WriteBack writeBack) {
         this.mount = mount;
         this.inodes = inodes;
         this.writeBack = writeBack;
     }
 
     /** Asks the cluster for the file of a new handle. */
-    MountedFile askAtOpen(Waiter waiter, OpenFiles.Handle handle) {
+    MountedFile askAtOpen(Waiter waiter, HandleTable.Handle handle) {
         Inode inode = handle.inode;
         Stat known = inode.statIfKnown();
         if (handle.writable
@@ -59,7 +59,7 @@ final class FileReads {
     }
 
     /** Passes the bytes of a range to {@code reply}, in direct buffers; fewer at the end of the file. */
-    void read(Waiter waiter, OpenFiles.Handle handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
+    void read(Waiter waiter, HandleTable.Handle handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
         Inode inode = handle.inode;
         if (writeBack.affects(inode, offset, length)) {
             writeBack.drain(waiter, inode.id());

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * close reports it too: a child process that closes its copy of the descriptor must not use the error up.
  */
 @NullMarked
-final class OpenFiles {
+final class HandleTable {
     private static final int CAPACITY = 32_768;
     private static final int SLOT_BITS = 16;
 
@@ -59,7 +59,7 @@ final class OpenFiles {
     private final SlotFile slots;
     private final Map<Long, Handle> handles = new ConcurrentHashMap<>();
 
-    OpenFiles(MountContext mount, Inodes inodes) throws IOException {
+    HandleTable(MountContext mount, Inodes inodes) throws IOException {
         this.budget = mount.budget();
         this.inodes = inodes;
         this.slots = new SlotFile(mount.directory().resolve("handles"), 5 * Long.BYTES, CAPACITY);
