@@ -129,6 +129,11 @@ def transfer(store: Moorage, row: str, work: Work) -> float | None:
     return work.file_bytes / MIB / (time.monotonic() - start)
 
 
+def unmount(path: Path) -> None:
+    for how in ("-cf", "-cl"):
+        subprocess.run(["umount", how, path], capture_output=True, check=False)
+
+
 class Bench:
     """Starts stores and mounts, and registers how to stop them."""
 
@@ -145,9 +150,8 @@ class Bench:
     def mount(self, store: Store, name: str, *command: str) -> None:
         path = self.work / f"{name}-mount"
         path.mkdir()
-        # Without the first, deleting the directory of the run would wait for a mount, or empty it.
-        self.cleanup.callback(subprocess.run, ["umount", "-cl", path], capture_output=True)
-        self.cleanup.callback(subprocess.run, ["umount", "-cf", path], capture_output=True)
+        # Otherwise deleting the directory of the run would wait for a mount, or empty it.
+        self.cleanup.callback(unmount, path)
         store.spawn(name, *(word.replace("{}", str(path)) for word in command))
         self.cleanup.callback(os.kill, store.pids[name], signal.SIGTERM)
 
