@@ -84,6 +84,9 @@ public final class MountClient {
     private final Set<ApiConnection> busy = ConcurrentHashMap.newKeySet();
     private volatile ApiAccess access;
     private volatile String problem = "";
+    /** The credentials that got status 401, until a call succeeds. */
+    private volatile @Nullable ApiAccess refused;
+
     private volatile long failingSince;
     private volatile long lastProgress = System.nanoTime();
     private @Nullable SSLContext tls;
@@ -161,7 +164,7 @@ public final class MountClient {
                         connection.post("/mounts/" + PercentCoding.encode(settings.volume()), request.build(), payload);
                 answered = http.getCode() == 200 || http.getCode() == 500;
                 if (http.getCode() != 200) {
-                    throw refusal(http, request.hasDescribe());
+                    throw refusal(http, connection.access(), request.hasDescribe());
                 }
                 MountResponse response = read(waiter, connection, http, receiver);
                 reusable = !http.containsHeader("Connection")
@@ -213,16 +216,18 @@ public final class MountClient {
     }
 
     /** Returns the exception for a status that may pass; throws for any other. */
-    private IOException refusal(ClassicHttpResponse http, boolean describes) throws IOException {
+    private IOException refusal(ClassicHttpResponse http, ApiAccess used, boolean describes) throws IOException {
         String reason = RemoteErrors.detail(http);
-        boolean mayBeRenewed =
-                http.getCode() == 401 && !describes && failingFor().compareTo(CREDENTIALS_GRACE) < 0;
-        if (mayBeRenewed || RemoteErrors.isTemporary(http.getCode())) {
+        // A server answers 429 to credentials that it has refused often. Waiting would not make them valid.
+        int status = http.getCode() == 429 && used.equals(refused) ? 401 : http.getCode();
+        refused = status == 401 ? used : refused;
+        boolean mayBeRenewed = status == 401 && !describes && failingFor().compareTo(CREDENTIALS_GRACE) < 0;
+        if (mayBeRenewed || RemoteErrors.isTemporary(status)) {
             return new IOException(reason);
         }
         problem = reason;
         warnings.accept(reason);
-        throw new Errno(RemoteErrors.errnoOfStatus(http.getCode()), reason);
+        throw new Errno(RemoteErrors.errnoOfStatus(status), reason);
     }
 
     private void succeeded(MountRequest.Builder request) {
@@ -233,6 +238,7 @@ public final class MountClient {
             warnings.accept("the cluster answers again");
         }
         failingSince = 0;
+        refused = null;
         problem = "";
     }
 
