@@ -26,6 +26,7 @@
     <module>mover</module>
     <module>api-server</module>
     <module>console</module>
+    <module>mount</module>
     <module>test-kit</module>
     <module>operator</module>
     <module>local-kubernetes</module>
@@ -215,6 +216,11 @@
       <dependency>
         <groupId>io.moorage</groupId>
         <artifactId>moorage-mover</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.moorage</groupId>
+        <artifactId>moorage-mount</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

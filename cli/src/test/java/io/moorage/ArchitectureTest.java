@@ -61,7 +61,8 @@ class ArchitectureTest {
             Map.entry("console", List.of("api")),
             Map.entry("operator", List.of("admin", "objectstore", "crds")),
             Map.entry("localkubernetes", List.of("crds")),
-            Map.entry("cli", List.of("node", "mover", "console", "operator", "localkubernetes")));
+            Map.entry("mount", List.of("protocol", "crds")),
+            Map.entry("cli", List.of("node", "mover", "console", "mount", "operator", "localkubernetes")));
 
     @ArchTest
     static void modulesDependDownwards(JavaClasses classes) {
