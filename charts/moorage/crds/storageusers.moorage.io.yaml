@@ -146,7 +146,7 @@ spec:
                 - message: "must be a duration from 0s to 720h, such as 24h"
                   rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('0s') && duration(self) <= duration('720h')"
               secretName:
-                description: "Name of the Secret into which the operator writes accessKeyId, secretAccessKey, endpoint and ca.crt. If omitted, the name of the StorageUser. Cannot be changed."
+                description: "Name of the Secret into which the operator writes accessKeyId, secretAccessKey, endpoint, restEndpoint and ca.crt. If omitted, the name of the StorageUser. Cannot be changed."
                 maxLength: 253
                 minLength: 1
                 pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
@@ -417,7 +417,7 @@ spec:
                 - message: "must be a duration from 0s to 720h, such as 24h"
                   rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('0s') && duration(self) <= duration('720h')"
               secretName:
-                description: "Name of the Secret into which the operator writes accessKeyId, secretAccessKey, endpoint and ca.crt. If omitted, the name of the StorageUser. Cannot be changed."
+                description: "Name of the Secret into which the operator writes accessKeyId, secretAccessKey, endpoint, restEndpoint and ca.crt. If omitted, the name of the StorageUser. Cannot be changed."
                 maxLength: 253
                 minLength: 1
                 pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"

@@ -88,7 +88,7 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
             Reference clusterRef,
 
             @JsonPropertyDescription(
-                    "Name of the Secret into which the operator writes accessKeyId, secretAccessKey, endpoint and ca.crt. If omitted, the name of the StorageUser. Cannot be changed.")
+                    "Name of the Secret into which the operator writes accessKeyId, secretAccessKey, endpoint, restEndpoint and ca.crt. If omitted, the name of the StorageUser. Cannot be changed.")
             @Size(min = 1, max = 253)
             @Pattern(ValidationRules.DNS_SUBDOMAIN)
             String secretName,

@@ -41,6 +41,7 @@ record KeySecret(
     private static final String FORMER_ID = "formerAccessKeyId";
     private static final String FORMER_SECRET = "formerSecretAccessKey";
     private static final String ENDPOINT = "endpoint";
+    private static final String REST_ENDPOINT = "restEndpoint";
     /** Entry with the CA certificates, in the Secret and in the ConfigMap that they come from. */
     static final String TRUSTED = "ca.crt";
 
@@ -112,13 +113,15 @@ record KeySecret(
      * The Secret to apply.
      *
      * @param endpoint URL of S3, for the user's clients
+     * @param restEndpoint URL of the REST API, which mounts use
      * @param trusted CA certificates by which clients recognize the API servers; empty if a public CA has issued their certificate
      */
-    Secret toSecret(StorageUser user, String endpoint, String trusted) {
+    Secret toSecret(StorageUser user, String endpoint, String restEndpoint, String trusted) {
         Map<String, String> data = new TreeMap<>();
         data.put(ID, encode(keys.id()));
         data.put(SECRET, encode(keys.secret()));
         data.put(ENDPOINT, encode(endpoint));
+        data.put(REST_ENDPOINT, encode(restEndpoint));
         if (!trusted.isEmpty()) {
             data.put(TRUSTED, encode(trusted));
         }

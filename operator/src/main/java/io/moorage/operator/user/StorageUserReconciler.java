@@ -40,7 +40,7 @@ import java.util.Optional;
 
 /**
  * Reconciles StorageUsers: creates their access keys in a Secret, rotates them on request, and removes former keys when
- * their grace period ends. The Secret also has what a client needs to connect: the URL of S3 and the CA certificates.
+ * their grace period ends. The Secret also has what a client needs to connect: the URLs of the APIs and the CA certificates.
  * Thread-safe.
  */
 @ControllerConfiguration(
@@ -70,7 +70,8 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                         StorageUser.class,
                         "clusters-of-users",
                         user -> user.getSpec().clusterRef().name(),
-                        (now, previous) -> !ApiEndpoints.s3(now).equals(ApiEndpoints.s3(previous)),
+                        (now, previous) -> !ApiEndpoints.s3(now).equals(ApiEndpoints.s3(previous))
+                                || !ApiEndpoints.rest(now).equals(ApiEndpoints.rest(previous)),
                         cluster -> {}),
                 ReferenceWatch.create(
                         context,
@@ -126,6 +127,7 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
         Secret desired = keys.toSecret(
                 user,
                 ApiEndpoints.s3(cluster.get()),
+                ApiEndpoints.rest(cluster.get()),
                 context.getSecondaryResource(ConfigMap.class)
                         .map(StorageUserReconciler::trusted)
                         .orElse(""));

@@ -51,6 +51,7 @@ class StorageUserReconcilerTest {
         assertThat(value("keys", "accessKeyId")).hasSize(20).matches("[A-Z0-9]+");
         assertThat(value("keys", "secretAccessKey")).hasSize(40);
         assertThat(value("keys", "endpoint")).isEqualTo("https://c-api." + kubernetes.namespace() + ".svc:9000");
+        assertThat(value("keys", "restEndpoint")).isEqualTo("https://c-api." + kubernetes.namespace() + ".svc:8000");
         assertThat(user().getStatus().accessKeyId()).isEqualTo(value("keys", "accessKeyId"));
         assertThat(user().getStatus().secretRef().name()).isEqualTo("keys");
         assertThat(secret("keys").hasOwnerReferenceFor(user())).isTrue();
