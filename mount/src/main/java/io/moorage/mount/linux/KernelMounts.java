@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NotLinkException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -33,7 +34,6 @@ public final class KernelMounts {
     private static final long MS_RDONLY = 1;
     private static final long MS_NOSUID = 2;
     private static final long MS_NODEV = 4;
-    private static final long MS_REMOUNT = 32;
     private static final long MS_NOATIME = 1024;
     private static final long MS_BIND = 4096;
     private static final int MNT_DETACH = 2;
@@ -42,7 +42,7 @@ public final class KernelMounts {
     private static final Pattern OCTAL_ESCAPE = Pattern.compile("\\\\([0-7]{3})");
 
     /** A line of /proc/self/mountinfo. The device is MAJOR:MINOR. */
-    public record Mounted(String device, String type, String source) {}
+    public record Mounted(String path, String device, String type, String source) {}
 
     private KernelMounts() {}
 
@@ -92,16 +92,27 @@ public final class KernelMounts {
 
     /** Returns the topmost file system at a canonical path. */
     public static Optional<Mounted> at(Path path) throws IOException {
-        Mounted top = null;
+        return all().stream()
+                .filter(mounted -> mounted.path().equals(path.toString()))
+                .reduce((below, above) -> above);
+    }
+
+    /** Returns the mount table of this process, oldest first. */
+    public static List<Mounted> all() throws IOException {
+        List<Mounted> mounts = new ArrayList<>();
         String table = new String(Files.readAllBytes(Path.of("/proc/self/mountinfo")), StandardCharsets.UTF_8);
         for (String line : table.split("\n", -1)) {
             List<String> fields = List.of(line.split(" ", -1));
             int separator = fields.indexOf("-");
-            if (separator > 4 && unescape(fields.get(4)).equals(path.toString())) {
-                top = new Mounted(fields.get(2), fields.get(separator + 1), unescape(fields.get(separator + 2)));
+            if (separator > 4) {
+                mounts.add(new Mounted(
+                        unescape(fields.get(4)),
+                        fields.get(2),
+                        fields.get(separator + 1),
+                        unescape(fields.get(separator + 2))));
             }
         }
-        return Optional.ofNullable(top);
+        return mounts;
     }
 
     private static String unescape(String field) {
@@ -143,16 +154,11 @@ public final class KernelMounts {
     }
 
     /** Makes a mounted directory appear at a second path too. Needs root. */
-    public static void bind(Path source, Path target, boolean readOnly) throws IOException {
+    public static void bind(Path source, Path target) throws IOException {
         byte[] none = Libc.text("");
-        String what = "mount " + source + " at " + target;
-        Libc.check(Libc.mount(Libc.text(source), Libc.text(target), none, MS_BIND, none), what);
-        long flags = MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOATIME;
-        if (readOnly && Libc.mount(none, Libc.text(target), none, flags, none) < 0) {
-            int errno = Libc.errno();
-            unmount(target, true);
-            throw Libc.failure(what + " read-only", errno);
-        }
+        Libc.check(
+                Libc.mount(Libc.text(source), Libc.text(target), none, MS_BIND, none),
+                "mount " + source + " at " + target);
     }
 
     /** fusermount3 sends the connection over a socket that it inherits. ProcessBuilder cannot pass one on. */
