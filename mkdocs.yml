@@ -28,6 +28,7 @@ nav:
   - Tutorial:
       - tutorial/laptop.md
       - tutorial/kubernetes.md
+      - tutorial/claims.md
   - How to:
       - how-to/use-the-console.md
       - how-to/run-on-kubernetes.md
@@ -53,6 +54,7 @@ nav:
       - reference/rest.md
       - reference/s3.md
       - reference/kv.md
+      - reference/csi.md
       - reference/mountable-volumes.md
       - reference/jobs.md
       - reference/configuration.md
