@@ -138,6 +138,9 @@ public final class MountHolder implements AutoCloseable {
                 }
                 throw new MountException(Kind.UNAVAILABLE, settings.path() + " is not served: " + problem);
             }
+            if (!KernelMounts.raiseReadAhead(mount.facts().device())) {
+                LOG.debug("{} keeps the kernel's default read-ahead", settings.path());
+            }
             return status(mount);
         } catch (IOException e) {
             throw new MountException(Kind.FAILED, Reasons.of(e), e);

@@ -1,5 +1,6 @@
 package io.moorage.mount.files;
 
+import io.moorage.protocol.FileModes;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.protocol.v1.FileTimestamp;
 import io.moorage.protocol.v1.MountRequest;
@@ -23,12 +24,7 @@ public final class FileChanges {
         this.writeBack = writeBack;
     }
 
-    public static FileTimestamp timestamp(Instant time) {
-        return FileTimestamp.newBuilder()
-                .setSeconds(time.getEpochSecond())
-                .setNanos(time.getNano())
-                .build();
-    }
+    
 
     /** Applies a call that has no bytes. With {@code dropsPrivileges}, it also clears setuid and setgid, unless it sets the mode. */
     public Inode apply(Caller caller, WriteCall.Builder call, boolean dropsPrivileges) {
@@ -47,7 +43,7 @@ public final class FileChanges {
         if ((call.hasTruncateTo() || call.getRangesCount() > 0)
                 && !call.getFields().hasModified()) {
             // The time of this machine, as for writes.
-            call.getFieldsBuilder().setModified(timestamp(Instant.now()));
+            call.getFieldsBuilder().setModified(FileModes.timestamp(Instant.now()));
         }
         long askedAt = System.nanoTime();
         MountResponse response = inodes.change(caller, MountRequest.newBuilder().setWrite(call), payload);

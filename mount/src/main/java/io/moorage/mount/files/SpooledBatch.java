@@ -1,5 +1,6 @@
 package io.moorage.mount.files;
 
+import io.moorage.protocol.FileModes;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeMap;
 import com.google.common.collect.RangeSet;
@@ -181,7 +182,7 @@ final class SpooledBatch implements MountClient.Payload {
                     .setOffset(range.lowerEndpoint())
                     .setLength(range.upperEndpoint() - range.lowerEndpoint());
         }
-        call.getFieldsBuilder().setModified(FileChanges.timestamp(modified));
+        call.getFieldsBuilder().setModified(FileModes.timestamp(modified));
         return call.build();
     }
 

@@ -1,5 +1,6 @@
 package io.moorage.mount.fuse;
 
+import io.moorage.protocol.FileModes;
 import com.google.protobuf.ByteString;
 import io.moorage.mount.files.FileChanges;
 import io.moorage.mount.files.Inode;
@@ -62,7 +63,7 @@ final class AttributeCalls {
             fields.setGid(request.intAt(80));
         }
         if ((valid & MTIME_NOW) != 0) {
-            fields.setModified(FileChanges.timestamp(Instant.now()));
+            fields.setModified(FileModes.timestamp(Instant.now()));
         } else if ((valid & MTIME) != 0) {
             fields.getModifiedBuilder().setSeconds(request.longAt(40)).setNanos(request.intAt(60));
         }

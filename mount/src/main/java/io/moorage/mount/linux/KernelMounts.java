@@ -153,6 +153,19 @@ public final class KernelMounts {
         return device;
     }
 
+    /**
+     * Lets the kernel read a served file system in requests of {@link #MAX_TRANSFER_BYTES} instead of 128 KiB. Its answer to INIT can only
+     * lower that size. Returns false if this process may not, as without root.
+     */
+    public static boolean raiseReadAhead(String device) {
+        try {
+            Files.writeString(Path.of("/sys/class/bdi", device, "read_ahead_kb"), Integer.toString(MAX_TRANSFER_BYTES / 1024));
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     /** Makes a mounted directory appear at a second path too. Needs root. */
     public static void bind(Path source, Path target) throws IOException {
         byte[] none = Libc.text("");
