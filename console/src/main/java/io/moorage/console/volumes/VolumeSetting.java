@@ -1,19 +1,20 @@
 package io.moorage.console.volumes;
-import java.util.Set;
-import java.util.ArrayList;
-import io.moorage.protocol.ByteSize;
-import java.util.stream.Collectors;
-import java.time.Duration;
-import io.moorage.protocol.DurationText;
-import io.moorage.console.web.FormFields;
-import com.fasterxml.jackson.databind.JsonNode;
-import java.util.List;
-import org.jspecify.annotations.NullMarked;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.moorage.api.errors.Problem;
+
 import com.fasterxml.jackson.core.JsonPointer;
-import com.google.common.base.Splitter;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.base.Splitter;
+import io.moorage.api.errors.Problem;
+import io.moorage.console.web.FormFields;
+import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.DurationText;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * A field of the settings form. Values go to the REST API as they were typed: it reads units, and names what is wrong.
@@ -23,9 +24,17 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
  * @param choices of a {@link Kind#CHOICE}
  */
 @NullMarked
-public record VolumeSetting(String section, String pointer, String option, Kind kind, String label, String hint, List<String> choices) {
+public record VolumeSetting(
+        String section, String pointer, String option, Kind kind, String label, String hint, List<String> choices) {
     /** How a value is shown. An empty SIZE, COUNT or SECONDS is 0, which stands for none. */
-    public enum Kind { SIZE, COUNT, SECONDS, CHOICE, SWITCH, LABELS }
+    public enum Kind {
+        SIZE,
+        COUNT,
+        SECONDS,
+        CHOICE,
+        SWITCH,
+        LABELS
+    }
 
     // spotless:off
     public static final List<VolumeSetting> ALL = List.of(
@@ -41,10 +50,11 @@ public record VolumeSetting(String section, String pointer, String option, Kind 
         of("Limits",    "/rateLimits/bytesPerSecond",    "--bytes-per-second",    Kind.SIZE,    "Bytes per second",    "Such as 50MiB, on each API server."));
     // spotless:on
 
- /** The options of those that the form for a new volume has too. */
- public static final Set<String> AT_CREATION = Set.of("--quota", "--history-window", "--mountable");
+    /** The options of those that the form for a new volume has too. */
+    public static final Set<String> AT_CREATION = Set.of("--quota", "--history-window", "--mountable");
 
-    private static VolumeSetting of(String section, String pointer, String option, Kind kind, String label, String hint, String... choices) {
+    private static VolumeSetting of(
+            String section, String pointer, String option, Kind kind, String label, String hint, String... choices) {
         return new VolumeSetting(section, pointer, option, kind, label, hint, List.of(choices));
     }
 
@@ -72,7 +82,10 @@ public record VolumeSetting(String section, String pointer, String option, Kind 
             case SECONDS -> value.asLong() == 0 ? "" : DurationText.format(Duration.ofSeconds(value.asLong()));
             case CHOICE -> value.asText();
             case SWITCH -> value.asBoolean() ? "on" : "";
-            case LABELS -> value.properties().stream().map(each -> each.getKey() + "=" + each.getValue().asText()).collect(Collectors.joining(", "));
+            case LABELS ->
+                value.properties().stream()
+                        .map(each -> each.getKey() + "=" + each.getValue().asText())
+                        .collect(Collectors.joining(", "));
         };
     }
 
@@ -87,12 +100,15 @@ public record VolumeSetting(String section, String pointer, String option, Kind 
             }
             case LABELS -> {
                 ObjectNode labels = parent.putObject(field);
-                for (String pair : Splitter.on(',').trimResults().omitEmptyStrings().split(value)) {
+                for (String pair :
+                        Splitter.on(',').trimResults().omitEmptyStrings().split(value)) {
                     int equals = pair.indexOf('=');
                     if (equals < 1) {
                         throw Problem.invalid("the label '" + pair + "' must have the form NAME=VALUE");
                     }
-                    labels.put(pair.substring(0, equals).strip(), pair.substring(equals + 1).strip());
+                    labels.put(
+                            pair.substring(0, equals).strip(),
+                            pair.substring(equals + 1).strip());
                     changes.options().addAll(List.of(option, pair));
                 }
             }

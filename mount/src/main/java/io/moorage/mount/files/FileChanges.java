@@ -1,8 +1,7 @@
 package io.moorage.mount.files;
 
-import io.moorage.protocol.FileModes;
 import io.moorage.mount.remote.MountClient;
-import io.moorage.protocol.v1.FileTimestamp;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.WriteCall;
@@ -23,8 +22,6 @@ public final class FileChanges {
         this.inodes = inodes;
         this.writeBack = writeBack;
     }
-
-    
 
     /** Applies a call that has no bytes. With {@code dropsPrivileges}, it also clears setuid and setgid, unless it sets the mode. */
     public Inode apply(Caller caller, WriteCall.Builder call, boolean dropsPrivileges) {

@@ -1,6 +1,5 @@
 package io.moorage.mount.files;
 
-import io.moorage.protocol.FileModes;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeMap;
 import com.google.common.collect.RangeSet;
@@ -9,6 +8,7 @@ import com.google.common.collect.TreeRangeSet;
 import io.moorage.mount.remote.ChangeIds;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.remote.MountClient;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.WriteCall;
 import java.io.EOFException;
 import java.io.IOException;

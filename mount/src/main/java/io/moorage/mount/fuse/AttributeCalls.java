@@ -1,12 +1,11 @@
 package io.moorage.mount.fuse;
 
-import io.moorage.protocol.FileModes;
 import com.google.protobuf.ByteString;
-import io.moorage.mount.files.FileChanges;
 import io.moorage.mount.files.Inode;
 import io.moorage.mount.files.Stat;
 import io.moorage.mount.files.VolumeFiles;
 import io.moorage.mount.linux.Errno;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.PosixChange;
 import io.moorage.protocol.v1.WriteCall;
 import java.nio.ByteBuffer;

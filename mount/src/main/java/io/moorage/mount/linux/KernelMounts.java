@@ -159,7 +159,8 @@ public final class KernelMounts {
      */
     public static boolean raiseReadAhead(String device) {
         try {
-            Files.writeString(Path.of("/sys/class/bdi", device, "read_ahead_kb"), Integer.toString(MAX_TRANSFER_BYTES / 1024));
+            Files.writeString(
+                    Path.of("/sys/class/bdi", device, "read_ahead_kb"), Integer.toString(MAX_TRANSFER_BYTES / 1024));
             return true;
         } catch (IOException e) {
             return false;
