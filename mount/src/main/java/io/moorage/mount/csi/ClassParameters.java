@@ -1,0 +1,96 @@
+package io.moorage.mount.csi;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.moorage.crds.CommonTypes.DeletionPolicy;
+import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.VolumeSpec;
+import io.moorage.crds.VolumeSpecBuilder;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.config.Documents;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The parameters of a StorageClass, with those that the provisioner adds.
+ *
+ * @param namespace of the StorageCluster, and so of the Volumes
+ * @param spec of a new Volume, without its size and source
+ * @param claim NAMESPACE/NAME of the PersistentVolumeClaim; empty if the provisioner does not say
+ */
+@NullMarked
+record ClassParameters(String namespace, VolumeSpec spec, Optional<String> claim) {
+    /** Prefix of the parameters that the sidecars add. */
+    static final String OF_KUBERNETES = "csi.storage.k8s.io/";
+
+    private static final String CLUSTER = "cluster";
+    private static final String NAMESPACE = "clusterNamespace";
+    private static final String SPEC = "volumeSpec";
+
+    /** The first four come from the claim. With the others, a claim would be read-only or begin with the data of another. */
+    private static final List<String> REFUSED_FIELDS = List.of(
+            "clusterRef",
+            "size",
+            "mountable",
+            "cloneFrom",
+            "restoreFrom",
+            "versioning",
+            "objectLock",
+            "role",
+            "promotion");
+
+    /** Throws INVALID_ARGUMENT for a parameter that is missing, unknown or invalid. */
+    static ClassParameters parse(Map<String, String> parameters) {
+        refuseUnknown("StorageClass", parameters, List.of(CLUSTER, NAMESPACE, SPEC));
+        VolumeSpec spec = readSpec(parameters.getOrDefault(SPEC, ""))
+                .clusterRef(new Reference(name(parameters, CLUSTER)))
+                .mountable(true)
+                .build();
+        return new ClassParameters(
+                name(parameters, NAMESPACE),
+                spec,
+                Optional.ofNullable(parameters.get(OF_KUBERNETES + "pvc/name"))
+                        .map(name -> parameters.get(OF_KUBERNETES + "pvc/namespace") + "/" + name));
+    }
+
+    /** Throws INVALID_ARGUMENT for an entry that is neither known nor added by Kubernetes. */
+    static void refuseUnknown(String kind, Map<String, String> parameters, List<String> known) {
+        for (String key : parameters.keySet()) {
+            if (!known.contains(key) && !key.startsWith(OF_KUBERNETES) && !key.startsWith("storage.kubernetes.io/")) {
+                throw CsiCalls.invalid("the " + kind + " has the unknown parameter '" + key + "'; "
+                        + (known.isEmpty() ? "remove it" : "the known ones are " + String.join(", ", known)));
+            }
+        }
+    }
+
+    private static String name(Map<String, String> parameters, String key) {
+        String value = parameters.getOrDefault(key, "");
+        if (!ResourceHandle.isLabel(value)) {
+            throw CsiCalls.invalid("the parameter " + key + " of the StorageClass is "
+                    + (value.isEmpty() ? "missing" : "'" + value + "'") + "; set " + CLUSTER + " and " + NAMESPACE
+                    + " to the name and the namespace of a StorageCluster");
+        }
+        return value;
+    }
+
+    private static VolumeSpecBuilder readSpec(String yaml) {
+        String source = "the parameter " + SPEC + " of the StorageClass";
+        try {
+            JsonNode fields = Documents.readYaml(yaml, source);
+            for (String field : REFUSED_FIELDS) {
+                if (fields.has(field)) {
+                    throw CsiCalls.invalid(
+                            source + " has the field " + field + ", which a class cannot set; remove it");
+                }
+            }
+            VolumeSpec spec = Documents.readYaml(yaml, VolumeSpec.class, source);
+            VolumeSpecBuilder builder = spec == null ? VolumeSpecBuilder.builder() : VolumeSpecBuilder.builder(spec);
+            // The reclaim policy of the PersistentVolume decides whether the Volume is deleted.
+            return fields.hasNonNull("deletionPolicy") ? builder : builder.deletionPolicy(DeletionPolicy.DELETE);
+        } catch (IOException e) {
+            throw CsiCalls.invalid(Reasons.of(e));
+        }
+    }
+}

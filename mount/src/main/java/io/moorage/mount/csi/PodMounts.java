@@ -1,0 +1,210 @@
+package io.moorage.mount.csi;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.grpc.Status;
+import io.moorage.mount.MountHolder;
+import io.moorage.mount.control.MountException;
+import io.moorage.mount.control.MountSettings;
+import io.moorage.mount.control.MountStatus;
+import io.moorage.mount.linux.KernelMounts;
+import io.moorage.mount.linux.KernelMounts.Mounted;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.v1.MountInfo;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Mounts volumes into the directories of pods. A FUSE mount lies in a directory of the plugin, and each of its pods gets a bind mount of it.
+ * It is removed with its last bind mount.
+ *
+ * <p>This class stores nothing: the kernel's mount table says which pod has which mount, and the {@link MountHolder} has the settings. It
+ * examines no path that may be mounted, because that would wait for the daemon. Thread-safe.
+ */
+@NullMarked
+final class PodMounts {
+    private static final Logger LOG = LoggerFactory.getLogger(PodMounts.class);
+
+    private final MountHolder holder;
+    private final Path directory;
+
+    /** Targets. Kubernetes deletes events after an hour. */
+    private final Cache<String, Boolean> reportedLosses =
+            Caffeine.newBuilder().expireAfterWrite(Duration.ofMinutes(30)).build();
+
+    /** Takes over the mounts that an earlier plugin has left in the directory. */
+    PodMounts(MountHolder holder, Path directory) throws IOException {
+        this.holder = holder;
+        this.directory = Files.createDirectories(directory).toRealPath();
+        removeUnused();
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    /**
+     * Returns only if the target shows the volume. The kubelet repeats this call for as long as the pod runs, and reports a failure as an
+     * event of the pod.
+     */
+    void publish(MountSettings wanted, Path target, boolean isForOnePod) throws IOException, MountException {
+        Optional<Mounted> present = KernelMounts.at(target);
+        if (present.isPresent()) {
+            refresh(wanted, present.get());
+            return;
+        }
+        // Checks the credentials also for a mount that exists. While its cluster is away, the calls for other volumes
+        // do not wait.
+        MountInfo info = holder.describe(wanted);
+        bind(PublishSettings.noting(info, wanted), target, isForOnePod);
+    }
+
+    private synchronized void bind(MountSettings wanted, Path target, boolean isForOnePod)
+            throws IOException, MountException {
+        if (KernelMounts.at(target).isPresent()) {
+            throw CsiCalls.failure(Status.ABORTED, "another call has mounted " + target + " just now");
+        }
+        if (!holder.awaitDaemon(Duration.ZERO)) {
+            throw CsiCalls.failure(Status.UNAVAILABLE, "the mount daemon of this machine is restarting");
+        }
+        Optional<MountSettings> shared = holder.mounts().stream()
+                .filter(mount -> PublishSettings.canShare(mount, wanted))
+                .findAny();
+        if (shared.isPresent() && isForOnePod) {
+            throw CsiCalls.failure(
+                    Status.FAILED_PRECONDITION,
+                    "another pod has the ReadWriteOncePod volume " + wanted.source() + "; end it");
+        }
+        try {
+            MountSettings mount = shared.orElse(wanted);
+            if (shared.isEmpty()) {
+                Files.createDirectory(mount.path());
+            }
+            MountStatus status = shared.isEmpty() ? holder.mount(mount) : holder.status(mount.id());
+            if (!status.served()) {
+                throw CsiCalls.failure(Status.UNAVAILABLE, wanted.source() + " is not served: " + status.problem());
+            }
+            // Not its parents: if they are missing, this is not the kubelet's directory, and the pod would not see the
+            // mount.
+            if (!Files.isDirectory(target)) {
+                Files.createDirectory(target);
+            }
+            KernelMounts.bind(mount.path(), target);
+            LOG.info("Mounted {} at {}", mount.source(), target);
+        } finally {
+            removeUnused();
+        }
+    }
+
+    /**
+     * Reports a mount that has ended, and gives a live one the present credentials. It must not fail again and again: the kubelet backs off
+     * for the whole volume, and would not get to the new pods of this machine.
+     */
+    private void refresh(MountSettings wanted, Mounted present) throws IOException, MountException {
+        if (!present.type().equals(KernelMounts.TYPE)) {
+            throw CsiCalls.failure(
+                    Status.ALREADY_EXISTS, "another file system is mounted at " + present.path() + "; unmount it");
+        }
+        Optional<MountSettings> held = held(present);
+        if (held.isEmpty()) {
+            // Unless it is lost, the daemon is about to pass it to this plugin.
+            if (KernelMounts.isDead(Path.of(present.path()))) {
+                reportLoss(present.path());
+            }
+            return;
+        }
+        MountSettings mount = held.get();
+        if (!PublishSettings.isSameView(mount, wanted)) {
+            throw CsiCalls.failure(
+                    Status.ALREADY_EXISTS,
+                    mount.source() + " is mounted at " + present.path() + " with other settings");
+        }
+        if (!mount.access().equals(wanted.access())) {
+            try {
+                // API servers learn of a new key a moment after its Secret has it. Until then the former one must stay.
+                holder.describe(wanted);
+                holder.renew(mount.id(), wanted.access());
+                LOG.info("The mount of {} has new credentials", mount.source());
+            } catch (MountException e) {
+                LOG.warn("The mount of {} keeps its former credentials: {}", mount.source(), Reasons.of(e));
+            }
+        }
+    }
+
+    /** Fails once in a while, which the kubelet turns into an event. No container can start on a lost mount, whatever this call answers. */
+    private void reportLoss(String target) {
+        if (reportedLosses.asMap().putIfAbsent(target, true) == null) {
+            throw CsiCalls.failure(
+                    Status.FAILED_PRECONDITION,
+                    "the mount was lost, because the node plugin and the mount daemon of this machine ended at the same time."
+                            + " Files that were closed or synced are safe. Delete the pod: a new one gets a new mount");
+        }
+    }
+
+    /** Unmounts and removes the target. Needs neither the daemon nor the cluster, and also works for a lost mount. */
+    synchronized void unpublish(Path target) throws IOException {
+        if (remove(target)) {
+            LOG.info("Unmounted {}", target);
+        }
+        removeUnused();
+    }
+
+    /** Asks the cluster for the space of the volume at a target. */
+    MountInfo describe(Path target) throws IOException, MountException {
+        Mounted present = KernelMounts.at(target)
+                .filter(mounted -> mounted.type().equals(KernelMounts.TYPE))
+                .orElseThrow(() -> CsiCalls.failure(Status.NOT_FOUND, "no volume is mounted at " + target));
+        return holder.describe(held(present)
+                .orElseThrow(() -> CsiCalls.failure(Status.UNAVAILABLE, "no daemon serves the mount at " + target)));
+    }
+
+    private Optional<MountSettings> held(Mounted bound) throws IOException {
+        Set<String> paths = KernelMounts.all().stream()
+                .filter(mounted -> mounted.device().equals(bound.device()))
+                .map(Mounted::path)
+                .collect(Collectors.toSet());
+        return holder.mounts().stream()
+                .filter(mount -> paths.contains(mount.path().toString()))
+                .findAny();
+    }
+
+    /** Removes the FUSE mounts without a bind mount, and the directories that a crash or a reboot has left. */
+    private void removeUnused() throws IOException {
+        List<Mounted> table = KernelMounts.all();
+        Set<String> boundDevices = table.stream()
+                .filter(mounted -> !mounted.path().startsWith(directory + "/"))
+                .map(Mounted::device)
+                .collect(Collectors.toSet());
+        Set<String> used = table.stream()
+                .filter(mounted -> boundDevices.contains(mounted.device()))
+                .map(Mounted::path)
+                .collect(Collectors.toSet());
+        try (DirectoryStream<Path> paths = Files.newDirectoryStream(directory)) {
+            for (Path path : paths) {
+                if (!used.contains(path.toString())) {
+                    remove(path);
+                }
+            }
+        }
+    }
+
+    /** Returns whether the path existed. Fails rather than delete a file in it. */
+    private static boolean remove(Path path) throws IOException {
+        while (KernelMounts.at(path)
+                .filter(top -> top.type().equals(KernelMounts.TYPE))
+                .isPresent()) {
+            KernelMounts.unmount(path, /* evenIfBusy= */ true);
+        }
+        return Files.deleteIfExists(path);
+    }
+}

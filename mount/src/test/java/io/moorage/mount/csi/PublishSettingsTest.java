@@ -1,0 +1,116 @@
+package io.moorage.mount.csi;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.moorage.mount.control.MountSettings;
+import io.moorage.mount.csi.v1.NodePublishVolumeRequest;
+import io.moorage.mount.csi.v1.VolumeCapability.AccessMode.Mode;
+import io.moorage.protocol.v1.MountInfo;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class PublishSettingsTest {
+    private static final String NAMESPACE = "csi.storage.k8s.io/pod.namespace";
+
+    @ParameterizedTest
+    @CsvSource({
+        "storage/pvc-1, pvc-1, '', ''",
+        "photos, photos, '', ''",
+        "my.photos:/, my.photos, '', ''",
+        "photos:2026/may, photos, '', 2026/may/",
+        "photos:/a:b@c/, photos, '', a:b@c/",
+        "photos@before:2026, photos, before, 2026/",
+        "photos@2026-12-24T18:00:00+01:00:12:00, photos, 2026-12-24T18:00:00+01:00, 12:00/"
+    })
+    void readsHandle(String handle, String volume, String state, String directory) {
+        MountSettings settings = read(request -> request.setVolumeId(handle));
+        assertThat(List.of(settings.volume(), settings.state(), settings.directory()))
+                .containsExactly(volume, state, directory);
+    }
+
+    @Test
+    void refusesWhatItCannotObey() {
+        assertRefused(
+                request -> request.setVolumeId("storage/photos:2026"),
+                "volumeHandle is 'storage/photos:2026'; write VOLUME");
+        assertRefused(request -> request.setVolumeId("Photos"), "volumeHandle is 'Photos'");
+        assertRefused(request -> request.clearSecrets(), "names no Secret; set csi.nodePublishSecretRef");
+        assertRefused(request -> request.removeSecrets("restEndpoint"), "no entry restEndpoint");
+        assertRefused(request -> request.putVolumeContext("subPath", "a"), "unknown parameter 'subPath'");
+        assertRefused(
+                request ->
+                        request.getVolumeCapabilityBuilder().getMountBuilder().addMountFlags("noexec"),
+                "mountOptions has 'noexec'");
+        assertRefused(
+                request ->
+                        request.getVolumeCapabilityBuilder().getMountBuilder().setFsType("ext4"),
+                "fsType is 'ext4'");
+        assertRefused(request -> request.getVolumeCapabilityBuilder().getBlockBuilder(), "volumeMode is Block");
+    }
+
+    @Test
+    void isReadOnlyByFlagOptionOrAccessMode() {
+        assertThat(read(request -> {}).readOnly()).isFalse();
+        assertThat(List.of(
+                        read(request -> request.setReadonly(true)),
+                        read(request -> request.getVolumeCapabilityBuilder()
+                                .getMountBuilder()
+                                .addMountFlags("ro")),
+                        read(request -> request.getVolumeCapabilityBuilder()
+                                .getAccessModeBuilder()
+                                .setMode(Mode.MULTI_NODE_READER_ONLY))))
+                .allMatch(MountSettings::readOnly);
+    }
+
+    @Test
+    void sharesMountOnlyWithSameFilesCredentialsAndNamespace() {
+        MountSettings first = read(request -> {});
+        assertThat(PublishSettings.canShare(first, read(request -> request.putSecrets("ca.crt", "renewed"))))
+                .isTrue();
+        assertThat(List.of(
+                        read(request -> request.setVolumeId("photos:2026")),
+                        read(request -> request.setReadonly(true)),
+                        read(request -> request.putSecrets("secretAccessKey", "guess")),
+                        read(request -> request.putSecrets("restEndpoint", "https://other-api.storage.svc:8000")),
+                        read(request -> request.putVolumeContext(NAMESPACE, "other"))))
+                .noneMatch(other -> PublishSettings.canShare(first, other));
+    }
+
+    @Test
+    void sharesNoMountThatWasMadeForFormerGrant() {
+        MountSettings settings = read(request -> {});
+        MountSettings reading = PublishSettings.noting(
+                MountInfo.newBuilder().setReadOnlyReason("a grant to read").build(), settings);
+        assertThat(PublishSettings.canShare(reading, PublishSettings.noting(MountInfo.getDefaultInstance(), settings)))
+                .isFalse();
+    }
+
+    private static void assertRefused(Consumer<NodePublishVolumeRequest.Builder> change, String message) {
+        assertThatThrownBy(() -> read(change))
+                .hasMessageStartingWith("INVALID_ARGUMENT")
+                .hasMessageContaining(message);
+    }
+
+    private static MountSettings read(Consumer<NodePublishVolumeRequest.Builder> change) {
+        var request = NodePublishVolumeRequest.newBuilder()
+                .setVolumeId("photos")
+                .setVolumeCapability(ControllerServiceTest.READ_WRITE_MANY)
+                .putVolumeContext(NAMESPACE, "shop")
+                .putVolumeContext("storage.kubernetes.io/csiProvisionerIdentity", "1")
+                .putAllSecrets(Map.of(
+                        "accessKeyId",
+                        "id",
+                        "secretAccessKey",
+                        "secret",
+                        "restEndpoint",
+                        "https://main-api.storage.svc:8000"));
+        change.accept(request);
+        return PublishSettings.read(request.build(), Path.of("mounts"));
+    }
+}
