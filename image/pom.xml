@@ -39,6 +39,10 @@
       <groupId>io.moorage</groupId>
       <artifactId>moorage-mover</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.moorage</groupId>
+      <artifactId>moorage-mount</artifactId>
+    </dependency>
     <!-- Not in the image. It must be built first, because it makes the class archive. -->
     <dependency>
       <groupId>io.moorage</groupId>
@@ -139,7 +143,7 @@
             <filesModificationTime>${project.build.outputTimestamp}</filesModificationTime>
             <labels>
               <org.opencontainers.image.title>Moorage</org.opencontainers.image.title>
-              <org.opencontainers.image.description>Storage node, API server and operator of Moorage</org.opencontainers.image.description>
+              <org.opencontainers.image.description>Storage node, API server, operator and CSI driver of Moorage</org.opencontainers.image.description>
               <org.opencontainers.image.version>${project.version}</org.opencontainers.image.version>
               <org.opencontainers.image.licenses>Apache-2.0</org.opencontainers.image.licenses>
             </labels>

@@ -109,3 +109,46 @@ ingress:
   host: ""
   # Secret with the TLS certificate of the host. If empty: the controller's default certificate.
   tlsSecret: ""
+
+# The CSI driver, by which pods mount volumes. It runs a privileged pod on each machine, which the release's namespace must allow.
+csi:
+  enabled: false
+  # Each release on one Kubernetes needs another name. PersistentVolumes record it, so do not change it later.
+  driverName: csi.moorage.io
+  # The kubelet's --root-dir.
+  kubeletDirectory: /var/lib/kubelet
+  # StorageClasses to create, each for a StorageCluster in a watched namespace.
+  # - {name: moorage, cluster: main, clusterNamespace: storage}
+  # - {name: scratch, cluster: main, clusterNamespace: storage, reclaimPolicy: Delete, volumeSpec: {replicas: 1}}
+  storageClasses: []
+  # If true, claims can have VolumeSnapshots. Kubernetes must have their definitions and the snapshot controller.
+  snapshots: false
+  # Creates Volumes for claims. It runs on the machines that operator.nodeSelector and operator.tolerations allow.
+  controller:
+    replicas: 1
+    resources:
+      requests: {cpu: 10m, memory: 192Mi}
+      limits: {memory: 384Mi}
+  # Programs of the Kubernetes project that call the controller.
+  sidecars:
+    provisioner: registry.k8s.io/sig-storage/csi-provisioner:v6.4.1
+    resizer: registry.k8s.io/sig-storage/csi-resizer:v2.3.1
+    snapshotter: registry.k8s.io/sig-storage/csi-snapshotter:v8.7.1
+    resources:
+      requests: {cpu: 10m, memory: 32Mi}
+  # The machines whose pods can mount claims. During an update, each needs room for a second plugin and a second daemon.
+  nodeSelector:
+    kubernetes.io/os: linux
+  tolerations:
+    - operator: Exists
+  priorityClassName: system-node-critical
+  # Mounts and unmounts for the kubelet.
+  plugin:
+    resources:
+      requests: {cpu: 10m, memory: 128Mi}
+      limits: {memory: 256Mi}
+  # Serves all mounts of a machine.
+  daemon:
+    resources:
+      requests: {cpu: 100m, memory: 256Mi}
+      limits: {memory: 640Mi}

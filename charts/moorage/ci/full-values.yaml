@@ -1,5 +1,6 @@
 # All features enabled.
 fullnameOverride: harbour
+watchNamespaces: [photos]
 image:
   repository: registry.example.org:5000/storage/moorage
   digest: sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef
@@ -62,3 +63,17 @@ ingress:
 workloadIdentity:
   grants:
     - {namespace: photos, url: "azblob://backups", endpoint: "https://account.blob.core.windows.net"}
+csi:
+  enabled: true
+  driverName: harbour.example.org
+  kubeletDirectory: /var/snap/microk8s/common/var/lib/kubelet
+  snapshots: true
+  controller:
+    replicas: 2
+  storageClasses:
+    - {name: harbour, cluster: main, clusterNamespace: photos}
+    - name: scratch
+      cluster: main
+      clusterNamespace: photos
+      reclaimPolicy: Delete
+      volumeSpec: {replicas: 1, compression: Zstd}

@@ -79,6 +79,45 @@ class HelmTest {
     }
 
     @Test
+    void csiDriverReadsNoSecretsAndHasNoTokenOnMachines() throws Exception {
+        String values = "csi.enabled=true,csi.snapshots=true,watchAllNamespaces=true";
+        assertThat(run(
+                                "helm",
+                                "template",
+                                "moorage",
+                                chart(),
+                                "--set",
+                                values,
+                                "--show-only",
+                                "templates/csi/rbac.yaml")
+                        .text())
+                .contains("persistentvolumes", "storageusers")
+                .doesNotContain("secrets");
+        assertThat(run(
+                                "helm",
+                                "template",
+                                "moorage",
+                                chart(),
+                                "--set",
+                                values,
+                                "--show-only",
+                                "templates/csi/machines.yaml")
+                        .text())
+                .containsOnlyOnce("privileged: true")
+                .contains("automountServiceAccountToken: false")
+                .doesNotContain("serviceAccountName");
+    }
+
+    @Test
+    void rejectsStorageClassOfUnwatchedNamespace() throws Exception {
+        String classes =
+                "csi.storageClasses=[{\"name\": \"fast\", \"cluster\": \"main\", \"clusterNamespace\": \"films\"}]";
+        assertThat(run("helm", "template", "moorage", chart(), "--set", "csi.enabled=true", "--set-json", classes)
+                        .text())
+                .contains("clusterNamespace of fast is films, which the operator does not watch");
+    }
+
+    @Test
     void kustomizeBaseIsUpToDate() throws Exception {
         Output rendered = run(
                 "helm",

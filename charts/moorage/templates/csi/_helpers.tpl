@@ -1,0 +1,37 @@
+{{/* These take the context of the chart, merged with a component. */}}
+{{- define "moorage.csi.selector" -}}
+app.kubernetes.io/name: {{ include "moorage.name" . }}
+app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/component: {{ .component }}
+{{- end -}}
+
+{{- define "moorage.csi.metadata" -}}
+name: {{ include "moorage.fullname" . }}-{{ .component }}
+namespace: {{ .Release.Namespace }}
+labels:
+  {{- include "moorage.hookLabels" . | nindent 2 }}
+{{- end -}}
+
+{{/* Container that runs a part of the driver. Also takes its name, its resources, and options of the JVM. */}}
+{{- define "moorage.csi.program" -}}
+name: {{ .part }}
+image: {{ include "moorage.image" . | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+args: [io.moorage.mount.csi.CsiMain, {{ .part }}]
+resources:
+  {{- toYaml (get .Values.csi .part).resources | nindent 2 }}
+env:
+  - name: MOORAGE_CSI_DRIVER
+    value: {{ .Values.csi.driverName | quote }}
+  - name: MOORAGE_CSI_KUBELET_DIRECTORY
+    value: {{ .Values.csi.kubeletDirectory | quote }}
+  - name: MOORAGE_CSI_MACHINE
+    valueFrom:
+      fieldRef:
+        fieldPath: spec.nodeName
+  - name: MALLOC_ARENA_MAX
+    value: "2"
+  - name: JAVA_TOOL_OPTIONS
+    value: -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -XX:-UsePerfData -Djna.tmpdir=/tmp -Dsun.net.inetaddr.ttl=5 {{ .javaOptions }}
+{{- end -}}

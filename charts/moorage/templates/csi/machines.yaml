@@ -1,0 +1,74 @@
+{{- if (.Values.csi).enabled }}
+{{- $kubelet := .Values.csi.kubeletDirectory }}
+{{- $directory := printf "%s/plugins/%s" $kubelet .Values.csi.driverName }}
+{{- /* The daemon's options are those of DaemonLauncher. */}}
+{{- $javaOptions := dict "plugin" "-Xmx64m -XX:TieredStopAtLevel=1" "daemon" "-Xms32m -Xmx128m -Xmn16m -Xss512k -XX:MaxDirectMemorySize=192m" }}
+{{- range $part := list "plugin" "daemon" }}
+{{- $context := merge (dict "component" (printf "csi-%s" $part) "part" $part "javaOptions" (get $javaOptions $part)) $ }}
+---
+# The node plugin and the mount daemon both hold the descriptor of each mount, so that either can restart under open files.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  {{- include "moorage.csi.metadata" $context | nindent 2 }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "moorage.csi.selector" $context | nindent 6 }}
+  # The new pod starts beside the old one, as a standby. So an image that cannot be pulled or started harms no mount.
+  minReadySeconds: 10
+  updateStrategy:
+    rollingUpdate: {maxSurge: 10%, maxUnavailable: 0}
+  template:
+    metadata:
+      labels:
+        {{- include "moorage.hookLabels" $context | nindent 8 }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      # While there are mounts, a pod exits only if the other one stays. This is how long it waits for that.
+      terminationGracePeriodSeconds: 600
+      securityContext: {runAsUser: 0, runAsGroup: 0}
+      {{- with include "moorage.pullSecrets" $ }}
+      {{- . | nindent 6 }}
+      {{- end }}
+      {{- with $.Values.csi.priorityClassName }}
+      priorityClassName: {{ . }}
+      {{- end }}
+      nodeSelector: {{ toJson $.Values.csi.nodeSelector }}
+      tolerations: {{ toJson $.Values.csi.tolerations }}
+      containers:
+        - {{ include "moorage.csi.program" $context | indent 10 | trim }}
+      {{- if eq $part "plugin" }}
+          securityContext: {privileged: true, readOnlyRootFilesystem: true}
+          volumeMounts:
+            - {name: pods, mountPath: {{ $kubelet }}/pods, mountPropagation: Bidirectional}
+            - {name: plugin, mountPath: {{ $directory }}, mountPropagation: Bidirectional}
+            - {name: registry, mountPath: {{ $kubelet }}/plugins_registry}
+            - {name: fuse, mountPath: /dev/fuse}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - name: pods
+          hostPath: {path: {{ $kubelet }}/pods, type: Directory}
+        - name: plugin
+          hostPath: {path: {{ $directory }}, type: DirectoryOrCreate}
+        - name: registry
+          hostPath: {path: {{ $kubelet }}/plugins_registry, type: Directory}
+        - name: fuse
+          hostPath: {path: /dev/fuse, type: CharDevice}
+      {{- else }}
+          # It is root only because the kubelet creates its directory for root. It sees no mount, and has no capability.
+          securityContext:
+            {{- include "moorage.containerSecurity" $ | nindent 12 }}
+            seccompProfile: {type: RuntimeDefault}
+          volumeMounts:
+            - {name: daemon, mountPath: {{ $directory }}/daemon}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - name: daemon
+          hostPath: {path: {{ $directory }}/daemon, type: DirectoryOrCreate}
+      {{- end }}
+        - name: tmp
+          emptyDir: {sizeLimit: 64Mi}
+{{- end }}
+{{- end }}

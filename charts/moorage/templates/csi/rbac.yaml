@@ -1,0 +1,130 @@
+{{/* Permissions of the controller in each watched namespace. It can read no Secret. */}}
+{{- define "moorage.csi.rights" -}}
+- apiGroups: [moorage.io]
+  resources: [storageclusters]
+  verbs: [get]
+- apiGroups: [moorage.io]
+  resources: [volumes, snapshots, storageusers]
+  verbs: [get, list, watch, create]
+- apiGroups: [moorage.io]
+  resources: [volumes, snapshots]
+  verbs: [delete]
+- apiGroups: [moorage.io]
+  resources: [volumes]
+  verbs: [patch]
+{{- end -}}
+
+{{/* A role of the controller and its binding. Also takes their name, the rules, and a namespace unless it is a ClusterRole. */}}
+{{- define "moorage.csi.role" -}}
+{{- $kind := ternary "Role" "ClusterRole" (hasKey . "namespace") }}
+{{- range $binding := list "" "Binding" }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}{{ $binding }}
+metadata:
+  name: {{ $.name }}
+  {{- with $.namespace }}
+  namespace: {{ . | quote }}
+  {{- end }}
+  labels:
+    {{- include "moorage.hookLabels" $ | nindent 4 }}
+{{- if $binding }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $kind }}, name: {{ $.name }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ include "moorage.fullname" $ }}-csi-controller, namespace: {{ $.Release.Namespace | quote }}}
+{{- else }}
+rules:
+  {{- $.rules | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Permissions of the sidecars, from the deploy directories of their repositories, without those for features that are off. */}}
+{{- define "moorage.csi.sidecarRights" -}}
+- apiGroups: [""]
+  resources: [persistentvolumes]
+  verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [""]
+  resources: [persistentvolumeclaims]
+  verbs: [get, list, watch, update]
+- apiGroups: [""]
+  resources: [persistentvolumeclaims/status]
+  verbs: [patch]
+- apiGroups: [""]
+  resources: [events]
+  verbs: [list, watch, create, update, patch]
+- apiGroups: [storage.k8s.io]
+  resources: [storageclasses, volumeattributesclasses]
+  verbs: [get, list, watch]
+- apiGroups: [snapshot.storage.k8s.io]
+  resources: [volumesnapshots]
+  verbs: [get, list, watch, update]
+{{- if .Values.csi.snapshots }}
+- apiGroups: [snapshot.storage.k8s.io]
+  resources: [volumesnapshotclasses]
+  verbs: [get, list, watch]
+- apiGroups: [snapshot.storage.k8s.io]
+  resources: [volumesnapshotcontents, volumesnapshotcontents/status]
+  verbs: [get, list, watch, update, patch]
+{{- end }}
+{{- if .Values.watchAllNamespaces }}
+{{ include "moorage.csi.rights" . }}
+{{- end }}
+{{- end -}}
+
+{{- if and (.Values.csi).enabled .Values.rbac.create }}
+{{- $context := merge (dict "component" "csi-controller") . }}
+{{- $name := printf "%s-csi" (include "moorage.fullname" .) }}
+{{- $global := printf "%s-%s" .Release.Namespace $name }}
+{{- $watched := include "moorage.watchNamespaces" . | fromJsonArray }}
+# RBAC cannot restrict the controller to the resources of claims. Without this policy, it could delete every Volume, and create an
+# administrator.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $global }}
+  labels:
+    {{- include "moorage.hookLabels" $context | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [moorage.io]
+        apiVersions: ["*"]
+        resources: [volumes, snapshots, storageusers]
+        operations: [CREATE, UPDATE, DELETE]
+  matchConditions:
+    - name: by-csi-controller
+      expression: request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:{{ $name }}-controller'
+  validations:
+    - expression: >-
+        [dyn(object), dyn(oldObject)].all(resource, resource == null
+        || resource.metadata.?labels[?'moorage.io/csi-driver'].orValue('') == '{{ .Values.csi.driverName }}')
+      message: the CSI controller may change only resources with its label moorage.io/csi-driver
+      reason: Forbidden
+    - expression: >-
+        request.resource.resource != 'storageusers'
+        || dyn(object).spec.all(field, field in ['clusterRef', 'grants', 'suspended', 'rotationGrace'])
+        && dyn(object).spec.grants.all(grant, grant.volume == object.metadata.name && grant.access == 'ReadWrite')
+      message: the CSI controller may create only StorageUsers with a grant for the volume of the same name
+      reason: Forbidden
+    - expression: object == null || !has(dyn(object).spec.restoreFrom)
+      message: the CSI controller may not set spec.restoreFrom
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $global }}
+  labels:
+    {{- include "moorage.hookLabels" $context | nindent 4 }}
+spec:
+  policyName: {{ $global }}
+  validationActions: [Deny]
+{{- include "moorage.csi.role" (merge (dict "name" $global "rules" (include "moorage.csi.sidecarRights" .)) $context) }}
+{{- $leases := "- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update]}" }}
+{{- include "moorage.csi.role" (merge (dict "name" (printf "%s-leader" $name) "namespace" .Release.Namespace "rules" $leases) $context) }}
+{{- range $watched }}
+{{- include "moorage.csi.role" (merge (dict "name" $name "namespace" . "rules" (include "moorage.csi.rights" $)) $context) }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,4 @@
+# field: /csi/kubeletDirectory
+# message: pattern
+csi:
+  kubeletDirectory: var/lib/kubelet/
