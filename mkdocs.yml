@@ -28,6 +28,7 @@ nav:
   - Tutorial:
       - tutorial/laptop.md
       - tutorial/kubernetes.md
+      - tutorial/claims.md
   - How to:
       - how-to/run-on-kubernetes.md
       - how-to/upgrade.md
@@ -52,6 +53,7 @@ nav:
       - reference/rest.md
       - reference/s3.md
       - reference/kv.md
+      - reference/csi.md
       - reference/mountable-volumes.md
       - reference/jobs.md
       - reference/configuration.md
