@@ -31,7 +31,6 @@ import io.moorage.api.s3.website.Websites;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.Principal;
-import io.moorage.cli.Failure;
 import io.moorage.client.MoorageException;
 import java.io.IOException;
 import java.time.Instant;

@@ -1,6 +1,5 @@
 package io.moorage.mount.csi;
 
-import io.moorage.protocol.Reasons;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.grpc.Status;
@@ -10,6 +9,7 @@ import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.control.MountStatus;
 import io.moorage.mount.linux.KernelMounts;
 import io.moorage.mount.linux.KernelMounts.Mounted;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.MountInfo;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -39,7 +39,8 @@ final class PodMounts {
     private final Path directory;
 
     /** Targets. Kubernetes deletes events after an hour. */
-    private final Cache<String, Boolean> reportedLosses = Caffeine.newBuilder().expireAfterWrite(Duration.ofMinutes(30)).build();
+    private final Cache<String, Boolean> reportedLosses =
+            Caffeine.newBuilder().expireAfterWrite(Duration.ofMinutes(30)).build();
 
     /** Takes over the mounts that an earlier plugin has left in the directory. */
     PodMounts(MountHolder holder, Path directory) throws IOException {

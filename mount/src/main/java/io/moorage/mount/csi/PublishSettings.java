@@ -1,13 +1,13 @@
 package io.moorage.mount.csi;
 
-import java.util.HashMap;
-import io.moorage.protocol.v1.MountInfo;
 import io.moorage.mount.control.ApiAccess;
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.csi.v1.NodePublishVolumeRequest;
+import io.moorage.protocol.v1.MountInfo;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -62,9 +62,20 @@ final class PublishSettings {
     /** Adds a label, so that a new pod does not share the mount of a directory or snapshot that was replaced, or of a former grant. */
     static MountSettings noting(MountInfo info, MountSettings settings) {
         Map<String, String> labels = new HashMap<>(settings.labels());
-        labels.put(ORIGIN, info.getRoot().getPosix().getFileId() + " " + info.getStateVersion() + " " + info.getReadOnlyReason());
-        return new MountSettings(settings.id(), settings.path(), settings.access(), settings.volume(), settings.state(), settings.directory(),
-                settings.readOnly(), settings.kernelLocks(), settings.allowOther(), labels);
+        labels.put(
+                ORIGIN,
+                info.getRoot().getPosix().getFileId() + " " + info.getStateVersion() + " " + info.getReadOnlyReason());
+        return new MountSettings(
+                settings.id(),
+                settings.path(),
+                settings.access(),
+                settings.volume(),
+                settings.state(),
+                settings.directory(),
+                settings.readOnly(),
+                settings.kernelLocks(),
+                settings.allowOther(),
+                labels);
     }
 
     /**

@@ -1,12 +1,12 @@
 package io.moorage.mount.csi;
 
-import io.moorage.protocol.v1.MountInfo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.csi.v1.NodePublishVolumeRequest;
 import io.moorage.mount.csi.v1.VolumeCapability.AccessMode.Mode;
+import io.moorage.protocol.v1.MountInfo;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -85,8 +85,10 @@ class PublishSettingsTest {
     @Test
     void sharesNoMountThatWasMadeForFormerGrant() {
         MountSettings settings = read(request -> {});
-        MountSettings reading = PublishSettings.noting(MountInfo.newBuilder().setReadOnlyReason("a grant to read").build(), settings);
-        assertThat(PublishSettings.canShare(reading, PublishSettings.noting(MountInfo.getDefaultInstance(), settings))).isFalse();
+        MountSettings reading = PublishSettings.noting(
+                MountInfo.newBuilder().setReadOnlyReason("a grant to read").build(), settings);
+        assertThat(PublishSettings.canShare(reading, PublishSettings.noting(MountInfo.getDefaultInstance(), settings)))
+                .isFalse();
     }
 
     private static void assertRefused(Consumer<NodePublishVolumeRequest.Builder> change, String message) {
