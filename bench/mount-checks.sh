@@ -36,7 +36,10 @@ prints() {
 
 check_pjdfstest() {
   need pjdfstest
-  (cd "$here" && RUST_BACKTRACE=0 NO_COLOR=1 pjdfstest -c "$checkout/bench/mount-pjdfstest.toml" -p "$here") >"$scratch/out" 2>&1 || true
+  # It binds sockets, whose paths have at most 107 bytes, and acts as other users.
+  chmod 711 "$scratch"
+  ln -sfn "$here" "$scratch/m"
+  (cd "$here" && RUST_BACKTRACE=0 NO_COLOR=1 pjdfstest -c "$checkout/bench/mount-pjdfstest.toml" -p "$scratch/m") >"$scratch/out" 2>&1 || true
   grep '^Summary' "$scratch/out" || { tail "$scratch/out" && return 1; }
   local unexpected
   unexpected=$(awk '$2 == "FAILED" { print $1 }' "$scratch/out" | grep -Ev "$(IFS='|' && echo "${exceptions[*]}")" || true)
