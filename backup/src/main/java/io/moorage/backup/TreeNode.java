@@ -97,12 +97,13 @@ record TreeNode(
         int last = entry.getDigestsCount() - 1;
         boolean hasBlobDigest =
                 last >= 0 && content.size() == 1 && entry.getDigests(last).equals(digestOf(content.get(0)));
+        String time = mtime(entry);
         return new TreeNode(
                 name,
                 FILE,
                 permissions(entry, false),
-                mtime(entry),
-                mtime(entry),
+                time,
+                time,
                 ctime(entry).toString(),
                 uid(entry),
                 gid(entry),
@@ -120,12 +121,13 @@ record TreeNode(
 
     /** @param target null, unless it is a link. Restic keeps blobs only for regular files, so the target is in the node */
     private static TreeNode special(String name, String type, long goType, Entry entry, ByteString target) {
+        String time = mtime(entry);
         return new TreeNode(
                 name,
                 type,
                 goType | permissions(entry, false),
-                mtime(entry),
-                mtime(entry),
+                time,
+                time,
                 ctime(entry).toString(),
                 uid(entry),
                 gid(entry),
@@ -188,12 +190,13 @@ record TreeNode(
     /** @param entry of the directory; null if only entries below it exist */
     static TreeNode directory(String name, Entry entry, String subtree) {
         Entry known = entry == null ? Entry.getDefaultInstance() : entry;
+        String time = mtime(known);
         return new TreeNode(
                 name,
                 DIRECTORY,
                 GO_DIRECTORY | permissions(known, true),
-                mtime(known),
-                mtime(known),
+                time,
+                time,
                 ctime(known).toString(),
                 uid(known),
                 gid(known),

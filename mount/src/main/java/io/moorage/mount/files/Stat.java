@@ -1,5 +1,6 @@
 package io.moorage.mount.files;
 
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.PosixFields;
 import java.nio.ByteBuffer;
@@ -22,15 +23,15 @@ public record Stat(
         int changedNanos,
         boolean unlinked,
         boolean hasExtendedAttributes) {
-    public static final int TYPE_MASK = 0170000;
-    public static final int SYMBOLIC_LINK = 0120000;
-    public static final int REGULAR = 0100000;
+    public static final int TYPE_MASK = FileModes.TYPE_BITS;
+    public static final int SYMBOLIC_LINK = FileModes.LINK;
+    public static final int REGULAR = FileModes.REGULAR;
     public static final int BLOCK_DEVICE = 060000;
-    public static final int DIRECTORY = 040000;
+    public static final int DIRECTORY = FileModes.DIRECTORY;
     public static final int CHARACTER_DEVICE = 020000;
 
-    private static final int SET_USER_ID = 04000;
-    private static final int SET_GROUP_ID = 02000;
+    private static final int SET_USER_ID = FileModes.SETUID;
+    private static final int SET_GROUP_ID = FileModes.SETGID;
     private static final int GROUP_EXECUTES = 010;
 
     static final int ENCODED_BYTES = 70;
