@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Charges one request to those who pay for it, and reports it to {@link Busiest} and the {@link TrafficMeter}:
+ * Charges one request to the rate limits of its user and volume, and reports it to {@link Busiest} and the {@link TrafficMeter}:
  *
  * <ol>
  *   <li>{@link #chargeSender}, after authentication. Wrong credentials therefore cost a user nothing.

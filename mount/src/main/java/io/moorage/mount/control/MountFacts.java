@@ -3,7 +3,7 @@ package io.moorage.mount.control;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * What was found out when a file system was mounted. With it, a new daemon serves the mount without first asking the cluster.
+ * The ids and state that are fixed at mount time. With them, a new daemon serves the mount without first asking the cluster.
  *
  * @param incarnation random hexadecimal digits; names the mount between holder and daemon, and its subdirectory of the state directory
  * @param device MAJOR:MINOR in /proc/self/mountinfo

@@ -22,7 +22,7 @@ final class PublishSettings {
     /** Label of a mount: the namespace of its pods. */
     private static final String NAMESPACE = "namespace";
 
-    /** Label of a mount: what was fixed when it was mounted. */
+    /** Label of a mount with the settings that are fixed at mount time. */
     private static final String ORIGIN = "origin";
 
     /** VOLUME[@STATE][:DIRECTORY]. A state that is a time has colons of its own. */

@@ -129,7 +129,7 @@ public final class Inode {
         namedAt = System.nanoTime();
     }
 
-    /** Notes that the kernel is told a name again. Returns false if it is not the last one. */
+    /** Renews the time of the kernel's cached directory entry. Returns false if the last entry had another name. */
     synchronized boolean namedAgain(int hashOfLink) {
         boolean same = namedAt != 0 && linkHash == hashOfLink;
         namedAt = same ? System.nanoTime() : namedAt;

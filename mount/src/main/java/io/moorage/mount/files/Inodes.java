@@ -164,7 +164,7 @@ final class Inodes implements Closeable {
         return cache.names.getIfPresent(new MetadataCache.NameKey(token, directory, name));
     }
 
-    /** Notes that the kernel is told a name. */
+    /** Caches a directory entry that the daemon sends to the kernel. */
     void name(long directory, String name, Inode inode, int keyHash, long askedAt) {
         inode.named(keyHash, Inode.linkHash(directory, name));
         cache.names.put(
