@@ -22,8 +22,8 @@ public final class DaemonBudget {
     /** Writers wait while the spools of all mounts have more than this. The spool is in files, not in memory. */
     public static final long SPOOL_BYTES = 256L << 20;
 
-    /** The most that one read-ahead call fetches. */
-    public static final int SEGMENT_BYTES = 4 << 20;
+    /** How far one call of a read-ahead gets ahead of its reader. */
+    public static final int READ_AHEAD_BYTES = 4 << 20;
 
     private static final int MAX_OPEN_FILES = 65_536;
     private static final int MAX_SHARED_WORKERS = 128;
@@ -33,7 +33,7 @@ public final class DaemonBudget {
             0, Integer.MAX_VALUE, 20, TimeUnit.SECONDS, new SynchronousQueue<>(), DaemonThreads.named("mount"));
     private final BufferPool requests = new BufferPool(4, KernelMounts.MAX_TRANSFER_BYTES + 4096);
     private final BufferPool replies = new BufferPool(16, KernelMounts.MAX_TRANSFER_BYTES);
-    private final BufferPool segments = new BufferPool(16, SEGMENT_BYTES);
+    private final BufferPool segments = new BufferPool(16, READ_AHEAD_BYTES);
     private final ResponseMemory responses = new ResponseMemory();
     private final Semaphore workers = new Semaphore(MAX_SHARED_WORKERS);
     private final Semaphore lockWaiters = new Semaphore(MAX_LOCK_WAITERS);

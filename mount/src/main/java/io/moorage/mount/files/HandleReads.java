@@ -44,7 +44,7 @@ final class HandleReads {
                     long generation = inode.generation();
                     boolean current = !writeBack.isDirty(inode.id())
                             && inode.stat().version() == response.getFile().getVersion();
-                    ReadAhead.Segment segment = current && response.getLength() > 0
+                    Segment segment = current && response.getLength() > 0
                             ? handle.readAhead.startWith((int) response.getLength(), generation)
                             : null;
                     if (segment != null) {
@@ -97,13 +97,13 @@ final class HandleReads {
             }
 
             @Override
-            public void fetch(ReadAhead.Segment segment) {
+            public void fetch(Segment segment) {
                 mount.budget().threads().execute(() -> fill(inode, segment));
             }
         };
     }
 
-    private void fill(Inode inode, ReadAhead.Segment segment) {
+    private void fill(Inode inode, Segment segment) {
         try {
             fetch(segment, inode, segment.offset, segment.length, (response, body) -> {
                 if (response.getLength() == segment.length) {
