@@ -1,11 +1,15 @@
 package io.moorage.protocol;
 
+import com.google.common.base.Preconditions;
 import io.moorage.protocol.v1.Extent;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** Cuts and joins the extent lists of files. The store uses it, so its results belong to the store format. */
+/**
+ * Cuts and joins the extent lists of files. The store uses it, so its results belong to the store format. There a list may have pages,
+ * which stand for the extents in them, and cannot be cut.
+ */
 @NullMarked
 public final class ExtentLists {
 
@@ -13,15 +17,25 @@ public final class ExtentLists {
 
     private ExtentLists() {}
 
+    public static long length(Extent extent) {
+        return extent.hasPage() ? extent.getPage().getLength() : extent.getLength();
+    }
+
     public static long length(List<Extent> extents) {
-        return extents.stream().mapToLong(Extent::getLength).sum();
+        return extents.stream().mapToLong(ExtentLists::length).sum();
+    }
+
+    public static int count(List<Extent> extents) {
+        return extents.stream()
+                .mapToInt(extent -> extent.hasPage() ? extent.getPage().getExtents() : 1)
+                .sum();
     }
 
     /** Returns the length without holes. */
     public static long allocatedBytes(List<Extent> extents) {
         return extents.stream()
                 .filter(extent -> !extent.getHole())
-                .mapToLong(Extent::getLength)
+                .mapToLong(extent -> extent.hasPage() ? extent.getPage().getAllocatedBytes() : extent.getLength())
                 .sum();
     }
 
@@ -68,7 +82,8 @@ public final class ExtentLists {
         if (last.getHole() || next.getHole()) {
             return last.getHole() && next.getHole() && last.getLength() <= MAX_HOLE_BYTES - next.getLength();
         }
-        return last.getIdHigh() == next.getIdHigh()
+        return !last.hasPage()
+                && last.getIdHigh() == next.getIdHigh()
                 && last.getIdLow() == next.getIdLow()
                 && last.getOffset() + last.getLength() == next.getOffset();
     }
@@ -83,7 +98,7 @@ public final class ExtentLists {
         private int index;
 
         /** Bytes of the present extent that are behind the reader. */
-        private int passed;
+        private long passed;
 
         public Reader(List<Extent> extents) {
             this.extents = extents;
@@ -92,14 +107,15 @@ public final class ExtentLists {
         /** Returns the rest of the present extent, or so many bytes of it. A whole extent is returned as the same object. */
         public Extent next(long maxBytes) {
             Extent whole = present();
-            int from = passed;
-            int length = advance(maxBytes);
-            if (length == whole.getLength()) {
+            long from = passed;
+            long length = advance(maxBytes);
+            if (length == length(whole)) {
                 return whole;
             }
+            Preconditions.checkState(!whole.hasPage(), "a page cannot be cut");
             return whole.toBuilder()
-                    .setOffset(whole.getHole() ? 0 : whole.getOffset() + from)
-                    .setLength(length)
+                    .setOffset(whole.getHole() ? 0 : whole.getOffset() + (int) from)
+                    .setLength((int) length)
                     .build();
         }
 
@@ -108,7 +124,7 @@ public final class ExtentLists {
             for (long left = bytes; left > 0; ) {
                 Extent part = next(left);
                 append(target, part);
-                left -= part.getLength();
+                left -= length(part);
             }
         }
 
@@ -123,11 +139,11 @@ public final class ExtentLists {
             return index < extents.size() ? extents.get(index) : LONGEST_HOLE;
         }
 
-        private int advance(long maxBytes) {
-            int rest = present().getLength() - passed;
+        private long advance(long maxBytes) {
+            long rest = length(present()) - passed;
             if (maxBytes < rest) {
-                passed += (int) maxBytes;
-                return (int) maxBytes;
+                passed += maxBytes;
+                return maxBytes;
             }
             index++;
             passed = 0;

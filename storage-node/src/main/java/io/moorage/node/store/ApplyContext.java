@@ -57,6 +57,7 @@ final class ApplyContext {
     private int format;
 
     final ChangeFeedWriter changeFeed;
+    final ExtentPages pages;
     final ExtentOutbox outbox;
     final HistoryWindow historyWindow;
     final CloneOperations clones;
@@ -84,7 +85,8 @@ final class ApplyContext {
             Leases leases,
             Sessions sessions,
             GroupStore.Position position,
-            int format) {
+            int format,
+            int pageFanOut) {
         this.transaction = transaction;
         this.volumes = volumes;
         this.leases = leases;
@@ -96,6 +98,7 @@ final class ApplyContext {
         this.leaseMs = position.leaseMs();
         this.format = format;
         this.changeFeed = new ChangeFeedWriter(this);
+        this.pages = new ExtentPages(this, pageFanOut);
         this.outbox = new ExtentOutbox(this);
         this.historyWindow = new HistoryWindow(this);
         this.emigration = new Emigration(this);
@@ -364,6 +367,11 @@ final class ApplyContext {
     Entry currentEntry(long volume, byte[] key) {
         byte[] value = reader(volume).get(Family.HEAD, Keys.entry(volume, key));
         return value == null ? null : parseEntry(value);
+    }
+
+    /** Returns an entry of a volume without {@link ExtentPages}. */
+    Entry flat(long volume, Entry entry) {
+        return ExtentPages.flat(reader(volume), volume, entry);
     }
 
     /** Starts the next entry of a key. @param old the current entry, or null */

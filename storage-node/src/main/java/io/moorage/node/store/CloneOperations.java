@@ -47,11 +47,7 @@ final class CloneOperations {
     private final PinOperations pins;
 
     /** A range of an entry's extents. A portion may end within an entry, because appends can leave gigabytes of inline content. */
-    private record EntryPart(byte[] key, Entry entry, int fromExtent, int toExtent) {
-        boolean isLast() {
-            return toExtent == entry.getExtentsCount();
-        }
-    }
+    private record EntryPart(byte[] key, Entry entry, List<Extent> extents, boolean isLast) {}
 
     /** @param nextKey null if this is the last portion */
     private record Portion(List<EntryPart> parts, byte[] nextKey, int nextExtent) {}
@@ -124,11 +120,17 @@ final class CloneOperations {
         }
         VolumeState source = context.volumes.requireAny(progress.getSourceId());
         int referenced = Arrays.equals(key, progress.getNextKey().toByteArray()) ? progress.getNextExtent() : 0;
-        for (Extent extent : entry.getExtentsList().subList(referenced, entry.getExtentsCount())) {
+        List<Extent> extents = extentsOf(source.id, entry);
+        for (Extent extent : extents.subList(referenced, extents.size())) {
             entries.references().addCloned(volume, source, extent);
         }
         add(volume, key, entry);
         context.transaction.put(Family.HEAD, Keys.taken(volume.id, key), new byte[0]);
+    }
+
+    /** Returns what a clone must get references to, in the order in which its progress counts them. */
+    private List<Extent> extentsOf(long source, Entry entry) {
+        return ExtentPages.withItems(context.transaction, source, entry.getExtentsList());
     }
 
     Volume copyNext(VolumeState clone, ContinueClone step) {
@@ -161,7 +163,7 @@ final class CloneOperations {
     private void copy(VolumeState clone, VolumeState source, EntryPart part) {
         byte[] mark = Keys.taken(clone.id, part.key);
         boolean isTaken = context.transaction.get(Family.HEAD, mark) != null;
-        for (Extent extent : part.entry.getExtentsList().subList(part.fromExtent, part.toExtent)) {
+        for (Extent extent : part.extents) {
             if (!isTaken) {
                 entries.references().addCloned(clone, source, extent);
             }
@@ -241,14 +243,13 @@ final class CloneOperations {
                 if (entry == null || entry.getLeaseId() != 0) {
                     continue;
                 }
+                List<Extent> extents = extentsOf(source, entry);
                 int to = from;
-                for (; to < entry.getExtentsCount() && work < limit && bytes < MAX_PORTION_BYTES; to++, work++) {
-                    bytes += entry.getExtents(to).getInline()
-                            ? entry.getExtents(to).getStoredLength()
-                            : 0;
+                for (; to < extents.size() && work < limit && bytes < MAX_PORTION_BYTES; to++, work++) {
+                    bytes += extents.get(to).getInline() ? extents.get(to).getStoredLength() : 0;
                 }
-                parts.add(new EntryPart(key, entry, from, to));
-                if (to < entry.getExtentsCount()) {
+                parts.add(new EntryPart(key, entry, extents.subList(from, to), to == extents.size()));
+                if (to < extents.size()) {
                     return new Portion(parts, key, to);
                 }
                 bytes += key.length + entry.getSerializedSize();

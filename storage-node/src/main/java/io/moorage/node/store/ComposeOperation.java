@@ -36,7 +36,9 @@ final class ComposeOperation {
     EntryChange compose(VolumeState volume, Compose compose) {
         byte[] key = KeyRules.file(compose.getKey(), context.hidden);
         Map<String, Entry> present = directory(volume, compose.getDirectory());
-        List<Entry> parts = parts(compose, present);
+        List<Entry> parts = parts(compose, present).stream()
+                .map(part -> context.flat(volume.id, part))
+                .toList();
         Entry old = context.currentEntry(volume.id, key);
         Preconditions.check(compose.getPrecondition(), compose.getKey(), old);
         long size = parts.stream().mapToLong(Entry::getSize).sum();
@@ -69,14 +71,15 @@ final class ComposeOperation {
 
     /**
      * Deletes all entries of the directory. The new file takes over the references of each part that it uses, which spares writing
-     * thousands of reference counts; only a part that is used again needs more.
+     * thousands of reference counts; only a part that is used again, or has {@link ExtentPages}, needs more.
      */
     private void deleteParts(VolumeState volume, Compose compose, Map<String, Entry> present) {
         Set<String> used = new HashSet<>();
         for (Part part : compose.getPartsList()) {
             String name = compose.getDirectory() + part.getName();
-            if (!used.add(name)) {
-                entries.references().addAll(volume, present.get(name));
+            Entry entry = present.get(name);
+            if (ExtentPages.isPaged(entry) || !used.add(name)) {
+                entries.references().addAll(volume, context.flat(volume.id, entry));
             }
         }
         present.forEach((name, entry) -> {

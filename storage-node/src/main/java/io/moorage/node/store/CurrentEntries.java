@@ -166,9 +166,10 @@ final class CurrentEntries {
         if (now != null) {
             boolean unchanged =
                     now.getVersioned() == enabled && now.getCurrentSince() == 0 && now.getReplacedAtMs() == 0;
+            Entry folded = context.pages.fold(volume, now);
             Entry stored = unchanged
-                    ? now
-                    : now.toBuilder()
+                    ? folded
+                    : folded.toBuilder()
                             .setVersioned(enabled)
                             .clearCurrentSince()
                             .clearReplacedAtMs()
@@ -207,11 +208,11 @@ final class CurrentEntries {
      */
     Entry rewrite(VolumeState volume, byte[] key, Entry old, Entry now) {
         context.clones.take(volume, key);
-        Entry stored = now;
+        Entry stored = context.pages.fold(volume, now);
         if (volume.isPinned(currentSince(old), context.version, context.leaseMs)) {
             references.addAll(volume, old);
             addHistory(volume, key, currentSince(old), old);
-            stored = now.toBuilder().setCurrentSince(context.version).build();
+            stored = stored.toBuilder().setCurrentSince(context.version).build();
         }
         context.transaction.put(Family.HEAD, Keys.entry(volume.id, key), stored.toByteArray());
         volume.dirty = true;

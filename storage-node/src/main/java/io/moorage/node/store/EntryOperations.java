@@ -1,5 +1,6 @@
 package io.moorage.node.store;
 
+import com.google.common.collect.ImmutableRangeSet;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader.Cursor;
@@ -8,6 +9,7 @@ import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.ExtentLists;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Content;
@@ -81,7 +83,7 @@ final class EntryOperations {
         entries.checkQuota(volume, key, old, size);
         entries.checkReplaceable(volume, key, append.getKey(), old);
         context.tree.checkPlace(volume, append.getKey(), old);
-        int extents = (old == null ? 0 : old.getExtentsCount())
+        int extents = (old == null ? 0 : ExtentLists.count(old.getExtentsList()))
                 + (append.getContent().hasStored()
                         ? append.getContent().getStored().getExtentsCount()
                         : 1);
@@ -103,10 +105,15 @@ final class EntryOperations {
                     .setContentType(append.getContentType());
             addContent(volume, append.getContent(), true, entry);
         } else {
-            entry = old.toBuilder().clearLock();
+            Entry opened = ExtentPages.open(
+                    context.reader(volume.id),
+                    volume.id,
+                    old,
+                    ImmutableRangeSet.of(ExtentPages.around(old.getSize(), 0)));
+            entry = opened.toBuilder().clearLock();
             clearDigests(entry);
             FileFields.noteForeignWrite(entry, context.timeMs);
-            entries.shareExtents(volume, key, old);
+            entries.shareExtents(volume, key, opened);
             if (!coalesce(volume, entry, append.getContent())) {
                 addContent(volume, append.getContent(), true, entry);
             }
@@ -121,7 +128,8 @@ final class EntryOperations {
         Content joined = Content.newBuilder().setStored(join.getJoined()).build();
         checkUpload(volume, joined);
         byte[] key = KeyRules.file(join.getKey(), context.hidden);
-        Entry old = context.currentEntry(volume.id, key);
+        Entry stored = context.currentEntry(volume.id, key);
+        Entry old = stored == null ? null : context.flat(volume.id, stored);
         int first = old == null ? -1 : find(old.getExtentsList(), join.getExtentsList());
         if (first < 0) {
             throw Refusal.of(
@@ -142,7 +150,8 @@ final class EntryOperations {
         entry.addAllExtents(old.getExtentsList().subList(0, first));
         addContent(volume, joined, true, entry);
         entry.addAllExtents(old.getExtentsList().subList(first + join.getExtentsCount(), old.getExtentsCount()));
-        entries.rewrite(volume, key, old, entry.build());
+        entries.rewrite(volume, key, stored, entry.build());
+        entries.references().exchange(volume, stored.getExtentsList(), old.getExtentsList());
         former.forEach(extent -> entries.references().release(volume, extent));
     }
 

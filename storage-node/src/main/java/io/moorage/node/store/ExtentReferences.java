@@ -17,10 +17,13 @@ import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentForm;
 import io.moorage.protocol.v1.MoveExtents;
 import io.moorage.protocol.v1.MovedExtent;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Counts how many records (current entries, noncurrent versions, history) reference each extent, and frees an extent with its last
@@ -29,13 +32,20 @@ import java.util.Map;
  * <p>An extent in extent files has an {@link ExtentRecord} as long as it is referenced. The files are outside the state: on this
  * group's replicas, to which the first and the last reference are reported in the {@link GroupStore.ApplyOutcome}; or in a data
  * group, which learns of the last one through the {@link ExtentOutbox}. An inline extent has a record only while two or more
- * records share it; most never are. Its bytes are freed here, unless the change feed still needs them.
+ * records share it; most never are. Its bytes are freed here, unless the change feed still needs them. One of the {@link ExtentPages}
+ * releases its items with its last reference.
  */
 final class ExtentReferences {
     private final ApplyContext context;
     private final ChangeFeedWriter changeFeed;
     private final BorrowedExtents borrowed;
     private final ChunkIndex chunks;
+
+    private record Id(long high, long low) {
+        static Id of(Extent extent) {
+            return new Id(extent.getIdHigh(), extent.getIdLow());
+        }
+    }
 
     ExtentReferences(ApplyContext context, ChangeFeedWriter changeFeed) {
         this.context = context;
@@ -93,7 +103,7 @@ final class ExtentReferences {
                 volume.dirty = true;
             }
             int count = record == null ? 1 : record.references();
-            put(key, ExtentRecord.local(count + 1, extent.getStoredLength(), 0));
+            put(key, ExtentRecord.inline(count + 1, extent));
             return;
         }
         if (record == null) {
@@ -187,7 +197,8 @@ final class ExtentReferences {
 
     /**
      * Gives an unfinished clone a reference to an extent of its source. An inline extent keeps its id, so that entries which share it in the
-     * source share it in the clone too. Its record in DATA is empty until {@link #copyInline}.
+     * source share it in the clone too. Its record in DATA is empty until {@link #copyInline}. A page takes over the references that
+     * its items have got before it.
      */
     void addCloned(VolumeState clone, VolumeState source, Extent extent) {
         if (!extent.getInline()) {
@@ -197,6 +208,9 @@ final class ExtentReferences {
         byte[] key = Keys.extent(clone.id, extent.getIdHigh(), extent.getIdLow());
         if (source.sharedInline > 0 && context.transaction.get(Family.DATA, key) != null) {
             add(clone, extent);
+            if (extent.hasPage()) {
+                itemsOf(clone, extent).forEach(item -> release(clone, item));
+            }
         } else {
             context.transaction.put(Family.DATA, key, new byte[0]);
             clone.storedBytes += extent.getStoredLength();
@@ -226,20 +240,42 @@ final class ExtentReferences {
     }
 
     /** Turns the references of one list of extents into those of another. Touches only the records whose counts differ. */
-    void exchange(VolumeState volume, List<Extent> before, List<Extent> after) {
-        record Id(long high, long low) {}
+    void exchange(VolumeState volume, List<Extent> referenced, List<Extent> after) {
+        List<Extent> before = new ArrayList<>();
+        dissolvePages(
+                volume,
+                referenced,
+                after.stream().filter(Extent::hasPage).map(Id::of).collect(Collectors.toSet()),
+                before);
         Map<Id, Integer> surplus = new HashMap<>();
-        before.forEach(extent -> surplus.merge(new Id(extent.getIdHigh(), extent.getIdLow()), 1, Integer::sum));
+        before.forEach(extent -> surplus.merge(Id.of(extent), 1, Integer::sum));
         for (Extent extent : after) {
-            if (surplus.merge(new Id(extent.getIdHigh(), extent.getIdLow()), -1, Integer::sum) < 0) {
+            if (surplus.merge(Id.of(extent), -1, Integer::sum) < 0) {
                 add(volume, extent);
             }
         }
         for (Extent extent : before) {
-            if (surplus.merge(new Id(extent.getIdHigh(), extent.getIdLow()), -1, Integer::sum) >= 0) {
+            if (surplus.merge(Id.of(extent), -1, Integer::sum) >= 0) {
                 release(volume, extent);
             }
         }
+    }
+
+    /** Frees the pages that have no other use, and collects the items that still have their reference. That spares counting these twice. */
+    private void dissolvePages(VolumeState volume, List<Extent> items, Set<Id> kept, List<Extent> referenced) {
+        for (Extent item : items) {
+            byte[] key = item.hasPage() ? Keys.extent(volume.id, item.getIdHigh(), item.getIdLow()) : null;
+            if (key != null && !kept.contains(Id.of(item)) && find(volume, item, key) == null) {
+                dissolvePages(volume, itemsOf(volume, item), kept, referenced);
+                releaseInline(volume, item, key, null);
+            } else {
+                referenced.add(item);
+            }
+        }
+    }
+
+    private List<Extent> itemsOf(VolumeState volume, Extent page) {
+        return ExtentPages.items(context.reader(volume.id), volume.id, page);
     }
 
     /** Releases a reference to each extent of an entry. */
@@ -256,6 +292,9 @@ final class ExtentReferences {
         byte[] key = Keys.extent(volume.id, extent.getIdHigh(), extent.getIdLow());
         ExtentRecord record = find(volume, extent, key);
         if (extent.getInline()) {
+            if (extent.hasPage() && record == null) {
+                itemsOf(volume, extent).forEach(item -> release(volume, item));
+            }
             releaseInline(volume, extent, key, record);
             return;
         }
@@ -374,7 +413,8 @@ final class ExtentReferences {
     }
 
     /** Returns an entry whose extents say where they are and in which form, for readers. */
-    static Entry locate(KeyValueReader reader, long volume, Entry entry) {
+    static Entry locate(KeyValueReader reader, long volume, Entry stored) {
+        Entry entry = ExtentPages.flat(reader, volume, stored);
         if (entry.getExtentsList().stream().allMatch(Extent::getInline)) {
             return entry;
         }

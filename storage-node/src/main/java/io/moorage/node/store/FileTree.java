@@ -218,7 +218,12 @@ final class FileTree {
                     : FileFields.inherited(parent, entry).setChanged(FileFields.time(entry.getModifiedAtMs()));
             FileFields.complete(fields, entry)
                     .setFileId(FileIndex.claim(context.transaction, volume, key, FileIndex.idOf(entry)));
-            attached = entry.toBuilder().setPosix(fields).build();
+            // A clone that was not mountable may have deleted all keys of an implied directory, and nothing would
+            // remove that.
+            attached = entry.toBuilder()
+                    .setPosix(fields)
+                    .setImplied(entry.getImplied() && hasKeys(volume, key, key))
+                    .build();
         }
         return attached.equals(entry) ? entry : entries.rewrite(volume, Keys.utf8(key), entry, attached);
     }
@@ -318,6 +323,10 @@ final class FileTree {
         if (entry == null) {
             if (key.isEmpty() || hasKeys(volume, key, changes.child)) {
                 create(volume, key, changes.removal != null || reproduces());
+            } else if (volume.tree.getBuilding()) {
+                // The directory has had no entry yet, and its last key may be the last one of an implied directory
+                // above it.
+                unsettle(volume, TreePaths.parent(key)).child = key;
             }
             return;
         }

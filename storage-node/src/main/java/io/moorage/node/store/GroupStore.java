@@ -68,6 +68,7 @@ public final class GroupStore implements AutoCloseable {
     private static final int MAX_RECENT_HASHES = 1024;
 
     private final KeyValueStore store;
+    private final int pageFanOut;
     /** State hash by log index, oldest first. */
     private final Map<Long, Long> recentHashes = new LinkedHashMap<>();
 
@@ -175,7 +176,13 @@ public final class GroupStore implements AutoCloseable {
      * @throws IncompatibleFormatException the store is closed then
      */
     public GroupStore(KeyValueStore store) {
+        this(store, ExtentPages.FAN_OUT);
+    }
+
+    /** For tests, whose short files need a small fan-out to get {@link ExtentPages}. */
+    GroupStore(KeyValueStore store, int pageFanOut) {
         this.store = store;
+        this.pageFanOut = pageFanOut;
         try {
             checkFormat(store);
             load();
@@ -238,7 +245,7 @@ public final class GroupStore implements AutoCloseable {
         long timeMs = Math.max(position.timeMs(), batch.getTimestampMs());
         long leaseMs = position.leaseMs() + Integer.toUnsignedLong(batch.getElapsedMs());
         Position next = new Position(term, index, timeMs, leaseMs, 0, position.indexOffset());
-        ApplyContext context = new ApplyContext(transaction, volumes, leases, sessions, next, format);
+        ApplyContext context = new ApplyContext(transaction, volumes, leases, sessions, next, format, pageFanOut);
         try {
             List<Result> results = new ArrayList<>(batch.getCommandsCount());
             String divergence = null;

@@ -19,6 +19,8 @@ import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.Volume;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -58,7 +60,12 @@ public final class HistoryReader {
     public DifferencePage difference(DifferenceQuery query) {
         StoreView.checkListing("", query.getLimit());
         StateComparison comparison = new StateComparison(
-                reader, volume.getId(), retained, state(query.getFromVersion()), state(query.getToVersion()));
+                reader,
+                volume.getId(),
+                this::flat,
+                retained,
+                state(query.getFromVersion()),
+                state(query.getToVersion()));
         StateComparison.Page page = cheaperPage(comparison, query);
         DifferencePage.Builder result = DifferencePage.newBuilder().setNextStartAfter(page.next());
         page.keys().forEach(each -> result.addDifferences(describe(each)));
@@ -97,7 +104,7 @@ public final class HistoryReader {
                 : StateComparison.PRESENT;
     }
 
-    private static Difference.Builder describe(DifferingKey each) {
+    private Difference.Builder describe(DifferingKey each) {
         String key = Keys.text(each.key());
         Difference.Builder difference = Difference.newBuilder().setKey(key);
         if (each.from() == null) {
@@ -113,9 +120,13 @@ public final class HistoryReader {
         return difference;
     }
 
-    private static long contentId(Entry entry) {
+    private Entry flat(Entry entry) {
+        return ExtentPages.flat(EntryOverlay.ifNeeded(reader, volume), volume.getId(), entry);
+    }
+
+    private long contentId(Entry entry) {
         HashStream64 hash = Hashing.xxh3_64().hashStream();
-        entry.getExtentsList().forEach(extent -> hash.putByteArray(extent.toByteArray()));
+        flat(entry).getExtentsList().forEach(extent -> hash.putByteArray(extent.toByteArray()));
         return entry.getSize() == 0 ? 0 : hash.getAsLong();
     }
 
@@ -141,9 +152,15 @@ public final class HistoryReader {
                 if (since <= pin.getVersion()
                         && pin.getVersion() < record.replacedAt()
                         && !others.includesAny(since, record.replacedAt())) {
-                    for (Extent extent : record.entry().getExtentsList()) {
-                        bytes += freedBytes(extent, shared);
-                        measured++;
+                    Deque<Extent> released = new ArrayDeque<>(record.entry().getExtentsList());
+                    for (; !released.isEmpty(); measured++) {
+                        Extent extent = released.remove();
+                        int freed = freedBytes(extent, shared);
+                        if (freed > 0 && extent.hasPage()) {
+                            released.addAll(
+                                    ExtentPages.items(EntryOverlay.ifNeeded(reader, volume), volume.getId(), extent));
+                        }
+                        bytes += freed;
                     }
                 }
             }

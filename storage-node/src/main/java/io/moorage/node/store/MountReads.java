@@ -1,5 +1,7 @@
 package io.moorage.node.store;
 
+import com.google.common.collect.ImmutableRangeSet;
+import com.google.common.collect.Range;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
@@ -237,7 +239,9 @@ final class MountReads {
         }
         long offset = read.getOffset() < 0 ? file.getSize() : Math.min(read.getOffset(), file.getSize());
         long length = Math.min(read.getLength(), file.getSize() - offset);
-        List<Extent> range = ExtentLists.cut(file.getExtentsList(), offset, length);
+        Entry opened = ExtentPages.open(
+                reader, volume.getId(), file, ImmutableRangeSet.of(Range.closedOpen(offset, offset + length)));
+        List<Extent> range = ExtentLists.cut(opened.getExtentsList(), offset, length);
         answer.setEntry(view.locate(
                 volume.getId(),
                 file.toBuilder()

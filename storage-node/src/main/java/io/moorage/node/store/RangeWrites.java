@@ -1,5 +1,8 @@
 package io.moorage.node.store;
 
+import com.google.common.collect.ImmutableRangeSet;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import com.google.common.math.LongMath;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
@@ -26,7 +29,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Changes parts of a file: the writes of mounts, and compaction. Both put parts of new extents into the file's list, and keep the parts of
- * the old ones around them. No stored byte is copied, and only the reference counts that differ are written.
+ * the old ones around them. No stored byte is copied. Only the reference counts that differ are written, and the {@link ExtentPages} on
+ * the way to the change.
  *
  * <p>Bytes that come inside the command are joined with their inline neighbours, up to 64 KiB. So a small file stays one extent, however it
  * is written. A write that may have left fragments or dead bytes lists the file for the mover, which decides whether compaction pays.
@@ -72,8 +76,13 @@ final class RangeWrites {
         volume.checkQuota(0, size - old.getSize());
         entries.checkReplaceable(volume, file.storedKey(), file.key(), old);
         Splice splice = new Splice(volume, old, command.getContent(), command.getKeyName());
-        List<Extent> base =
-                kept < old.getSize() ? ExtentLists.cut(old.getExtentsList(), 0, kept) : old.getExtentsList();
+        RangeSet<Long> touched = TreeRangeSet.create();
+        if (kept != old.getSize() || size > kept) {
+            touched.add(ExtentPages.around(Math.min(kept, old.getSize()), 0));
+        }
+        ranges.forEach(range -> touched.add(ExtentPages.around(range.getOffset(), range.getLength())));
+        List<Extent> opened = open(volume, old, touched).getExtentsList();
+        List<Extent> base = kept < old.getSize() ? ExtentLists.cut(opened, 0, kept) : opened;
         List<Extent> extents = splice.store(fresh -> overwrite(base, size, ranges, fresh));
         EntryOperations.clearDigests(next);
         next.setVersion(context.version)
@@ -84,12 +93,16 @@ final class RangeWrites {
                 .addAllExtents(extents);
         Entry stored = entries.replaceKeepingReferences(volume, file.storedKey(), old, next.build(), Cause.PUT);
         splice.countReferences(extents);
-        if (extents.size() >= MIN_FRAGMENTS
+        if (ExtentLists.count(extents) >= MIN_FRAGMENTS
                 || extents.stream()
                         .anyMatch(extent -> extent.getLength() < extent.getStoredLength() && !extent.getInline())) {
             setFragmented(volume, file.id(), true);
         }
         return stored;
+    }
+
+    private Entry open(VolumeState volume, Entry file, RangeSet<Long> bytes) {
+        return ExtentPages.open(context.reader(volume.id), volume.id, file, bytes);
     }
 
     private static long sizeAfter(long truncated, List<WriteRange> ranges) {
@@ -141,7 +154,12 @@ final class RangeWrites {
                     "file " + compact.getFileId() + " was deleted or truncated meanwhile");
         }
         Splice splice = new Splice(volume, old, compact.getContent(), compact.getKeyName());
-        List<Extent> extents = splice.store(fresh -> replaceUnchanged(old, compact, fresh));
+        Entry opened = open(
+                volume,
+                old,
+                ImmutableRangeSet.of(
+                        ExtentPages.around(compact.getOffset(), ExtentLists.length(compact.getExtentsList()))));
+        List<Extent> extents = splice.store(fresh -> replaceUnchanged(opened, compact, fresh));
         entries.rewrite(
                 volume,
                 Keys.utf8(key),
@@ -243,10 +261,11 @@ final class RangeWrites {
                     .build();
             List<Extent> planned =
                     arrangement.apply(content.hasStored() ? content.getStored().getExtentsList() : List.of(unstored));
-            if (planned.size() > StoreLimits.MAX_EXTENTS) {
+            int count = ExtentLists.count(planned);
+            if (count > StoreLimits.MAX_EXTENTS) {
                 throw Refusal.of(
                         ErrorCode.ERROR_CODE_CONFLICT,
-                        "the file would have " + planned.size() + " extents, and at most " + StoreLimits.MAX_EXTENTS
+                        "the file would have " + count + " extents, and at most " + StoreLimits.MAX_EXTENTS
                                 + " are allowed; try again when it has been compacted");
             }
             if (!content.hasStored()) {
@@ -290,6 +309,7 @@ final class RangeWrites {
 
         private boolean canJoin(ByteString bytes, Extent neighbour) {
             return neighbour.getInline()
+                    && !neighbour.hasPage()
                     && bytes.size() + neighbour.getLength() <= StoreLimits.MAX_INLINE_BYTES
                     && rejoinedBytes < MAX_REJOINED_BYTES;
         }

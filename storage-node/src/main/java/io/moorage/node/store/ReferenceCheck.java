@@ -15,9 +15,11 @@ import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeUsage;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Compares what a volume's entries refer to with its reference counts and usage counters. Reads everything several times if there are
@@ -51,6 +53,7 @@ final class ReferenceCheck {
         for (int pass = 0; pass < passes; pass++) {
             compareCounts(pass, passes);
         }
+        forEachReference(this::checkBytes);
         forEachEntry((family, entry) -> countEntry(family, entry));
         compare("entries", usage.getEntries() + usage.getHiddenEntries(), result.getEntries());
         compare("hidden entries", usage.getHiddenEntries(), hiddenEntries);
@@ -127,16 +130,14 @@ final class ReferenceCheck {
                 }
             });
         }
-        forEachEntry((family, entry) -> {
-            for (Extent extent : entry.getExtentsList()) {
-                ExtentId id = new ExtentId(extent.getIdHigh(), extent.getIdLow());
-                if (!extent.getHole() && isIn(pass, passes, id)) {
-                    Integer left = counts.computeIfPresent(id, (each, count) -> count - 1);
-                    if (left == null && !extent.getInline()) {
-                        fault("an entry refers to extent %016x%016x, which has no reference count", id.high, id.low);
-                    } else if (left == null) {
-                        storedBytes += extent.getStoredLength();
-                    }
+        forEachReference(extent -> {
+            ExtentId id = new ExtentId(extent.getIdHigh(), extent.getIdLow());
+            if (!extent.getHole() && isIn(pass, passes, id)) {
+                Integer left = counts.computeIfPresent(id, (each, count) -> count - 1);
+                if (left == null && !extent.getInline()) {
+                    fault("an entry refers to extent %016x%016x, which has no reference count", id.high, id.low);
+                } else if (left == null) {
+                    storedBytes += extent.getStoredLength();
                 }
             }
         });
@@ -173,13 +174,47 @@ final class ReferenceCheck {
         } else {
             result.setHistory(result.getHistory() + 1);
         }
-        for (Extent extent : entry.getExtentsList()) {
-            boolean isGone = extent.getInline()
-                    && reader.get(Family.DATA, Keys.extent(volume.getId(), extent.getIdHigh(), extent.getIdLow()))
-                            == null;
-            if (isGone) {
-                fault("an entry of version %d refers to inline bytes that are not there", entry.getVersion());
+    }
+
+    private void checkBytes(Extent extent) {
+        if (extent.getInline() && record(Family.DATA, extent) == null) {
+            fault("an entry refers to inline bytes of version %d that are not there", extent.getIdHigh());
+        }
+    }
+
+    private byte[] record(Family family, Extent extent) {
+        return reader.get(family, Keys.extent(volume.getId(), extent.getIdHigh(), extent.getIdLow()));
+    }
+
+    /** Visits the extents of all entries and {@link ExtentPages}. It finds a shared page by its record, so that it visits each page once. */
+    private void forEachReference(Consumer<Extent> visitor) {
+        forEachEntry((family, entry) -> visit(entry.getExtentsList(), visitor));
+        if (volume.getSharedInline() == 0) {
+            return;
+        }
+        try (Cursor cursor = reader.range(Family.REFS, Keys.from(volume.getId()), Keys.to(volume.getId()))) {
+            for (; cursor.valid(); cursor.next()) {
+                if (StoreLimits.isInlineId(ByteBuffer.wrap(cursor.key()).getLong(16))
+                        && ExtentRecord.parse(cursor.value()).isPage()) {
+                    visitPage(reader.get(Family.DATA, cursor.key()), visitor);
+                }
             }
+        }
+    }
+
+    private void visit(List<Extent> items, Consumer<Extent> visitor) {
+        for (Extent item : items) {
+            visitor.accept(item);
+            if (item.hasPage() && record(Family.REFS, item) == null) {
+                visitPage(record(Family.DATA, item), visitor);
+            }
+        }
+    }
+
+    /** @param page null if it is missing, which {@link #checkBytes} reports */
+    private void visitPage(byte[] page, Consumer<Extent> visitor) {
+        if (page != null) {
+            visit(ExtentPages.parse(page), visitor);
         }
     }
 

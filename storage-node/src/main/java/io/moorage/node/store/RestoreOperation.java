@@ -78,6 +78,7 @@ final class RestoreOperation {
         StateComparison.Page page = new StateComparison(
                         context.transaction,
                         volume.id,
+                        entry -> context.flat(volume.id, entry),
                         volume.retained(context.leaseMs),
                         StateComparison.PRESENT,
                         version)

@@ -10,6 +10,7 @@ import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeFeed;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.Extent;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Finds the keys that differ between two retained states of a volume, in key order.
@@ -49,12 +51,22 @@ final class StateComparison {
 
     private final KeyValueReader reader;
     private final long volume;
+    private final UnaryOperator<Entry> flat;
     private final long from;
     private final long to;
     private final boolean hasAdditionRecords;
 
-    /** @throws Refusal COMPACTED if one of the versions is not retained */
-    StateComparison(KeyValueReader reader, long volume, RetainedStates retained, long from, long to) {
+    /**
+     * @param flat returns an entry without {@link ExtentPages}
+     * @throws Refusal COMPACTED if one of the versions is not retained
+     */
+    StateComparison(
+            KeyValueReader reader,
+            long volume,
+            UnaryOperator<Entry> flat,
+            RetainedStates retained,
+            long from,
+            long to) {
         for (long version : new long[] {from, to}) {
             if (version != PRESENT) {
                 retained.require(version);
@@ -62,6 +74,7 @@ final class StateComparison {
         }
         this.reader = reader;
         this.volume = volume;
+        this.flat = flat;
         this.from = from;
         this.to = to;
         long older = Math.min(from, to);
@@ -197,11 +210,11 @@ final class StateComparison {
     }
 
     /** Ignores versions, times and locks, so that a restored entry equals its original. Joining extents keeps the version. */
-    private static boolean isSame(Entry one, Entry other) {
+    private boolean isSame(Entry one, Entry other) {
         if (one == null || other == null) {
             return one == other;
         }
-        return (one.getVersion() == other.getVersion() || one.getExtentsList().equals(other.getExtentsList()))
+        return (one.getVersion() == other.getVersion() || hasSameExtents(one, other))
                 && !sharesChunkButNotLease(one, other)
                 && one.getContentType().equals(other.getContentType())
                 && one.getMetadataList().equals(other.getMetadataList())
@@ -209,9 +222,18 @@ final class StateComparison {
                 && FileFields.isSame(one, other);
     }
 
+    /** One of two equal lists may have got {@link ExtentPages} when the volume became mountable. */
+    private boolean hasSameExtents(Entry one, Entry other) {
+        return one.getExtentsList().equals(other.getExtentsList())
+                || one.getSize() == other.getSize() && extentsOf(one).equals(extentsOf(other));
+    }
+
+    private List<Extent> extentsOf(Entry entry) {
+        return flat.apply(entry).getExtentsList();
+    }
+
     /** Deduplication gives a value that is written again the same extent, also if it gains or loses a lease. */
-    private static boolean sharesChunkButNotLease(Entry one, Entry other) {
-        return one.getLeaseId() != other.getLeaseId()
-                && one.getExtentsList().stream().anyMatch(ExtentForms::isChunk);
+    private boolean sharesChunkButNotLease(Entry one, Entry other) {
+        return one.getLeaseId() != other.getLeaseId() && extentsOf(one).stream().anyMatch(ExtentForms::isChunk);
     }
 }

@@ -535,7 +535,7 @@ public final class StoreView implements AutoCloseable {
 
     /** Returns an entry without its extents, but with {@code cold_bytes}. Looks extents up only if some may be cold. */
     public Entry summarize(long volume, Entry entry) {
-        boolean mayBeCold = !entry.getExtentsList().stream().allMatch(Extent::getInline)
+        boolean mayBeCold = entry.getExtentsList().stream().anyMatch(extent -> !extent.getInline() || extent.hasPage())
                 && volume(volume)
                         .filter(found ->
                                 found.getBorrowedExtents() > 0 || found.hasCopying() || ColdPlaces.coldBytes(found) > 0)

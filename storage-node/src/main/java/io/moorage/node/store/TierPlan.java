@@ -74,8 +74,7 @@ final class TierPlan {
             Lenders lenders = new Lenders(volumes);
             for (Volume user : volumes) {
                 if (lenders.withLenders(user.getId()).stream().anyMatch(each -> each.getId() == volume.getId())) {
-                    List.of(Family.HEAD, Family.VERSIONS, Family.HISTORY)
-                            .forEach(family -> collectVotes(user.getId(), family));
+                    List.of(Family.HEAD, Family.VERSIONS, Family.HISTORY).forEach(family -> collectVotes(user, family));
                 }
             }
         }
@@ -97,7 +96,9 @@ final class TierPlan {
         return (page.getMore() ? plan : plan.clearNext()).build();
     }
 
-    private void collectVotes(long user, Family family) {
+    private void collectVotes(Volume voter, Family family) {
+        long user = voter.getId();
+        KeyValueReader pages = EntryOverlay.ifNeeded(reader, voter);
         try (Cursor cursor = reader.range(family, Keys.visibleFrom(user), Keys.to(user))) {
             for (; cursor.valid(); cursor.next()) {
                 if (family != Family.HEAD && Keys.versionOf(cursor.key()) == 0) {
@@ -111,7 +112,7 @@ final class TierPlan {
                         entry);
                 Vote former = present == Vote.COLD ? Vote.FORMERLY_COLD : Vote.FORMERLY_HOT;
                 Vote vote = family == Family.HISTORY ? former : present;
-                for (Extent extent : entry.getExtentsList()) {
+                for (Extent extent : ExtentPages.flat(pages, user, entry).getExtentsList()) {
                     votes.computeIfPresent(id(extent), (id, other) -> vote.compareTo(other) > 0 ? vote : other);
                 }
             }

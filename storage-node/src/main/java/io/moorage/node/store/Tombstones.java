@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.ExtentLists;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.RestoreProgress;
 import io.moorage.protocol.v1.Tombstone;
@@ -116,7 +117,7 @@ final class Tombstones {
     private long release(VolumeState volume, byte[] record) {
         Entry entry = ApplyContext.parseEntry(record);
         references.releaseAll(volume, entry);
-        left -= 1 + entry.getExtentsCount();
+        left -= 1 + ExtentLists.count(entry.getExtentsList());
         return entry.getSize();
     }
 }

@@ -320,7 +320,7 @@ final class TransactOperations {
             return Optional.empty();
         }
         ByteString value = ByteString.EMPTY;
-        for (Extent extent : entry.getExtentsList()) {
+        for (Extent extent : context.flat(volume, entry).getExtentsList()) {
             if (!extent.getInline() && !extent.getHole()) {
                 return Optional.empty();
             }

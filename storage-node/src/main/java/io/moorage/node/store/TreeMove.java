@@ -50,10 +50,13 @@ final class TreeMove {
     /** Number of the next inline extent that this command writes. */
     private int ordinal;
 
-    /** @param isCurrent false: a noncurrent version or delete marker */
-    private record Item(byte[] key, Entry entry, boolean isCurrent) {
+    /**
+     * @param extents of the entry, without pages
+     * @param isCurrent false: a noncurrent version or delete marker
+     */
+    private record Item(byte[] key, Entry entry, List<Extent> extents, boolean isCurrent) {
         long inlineBytes() {
-            return entry.getExtentsList().stream()
+            return extents.stream()
                     .filter(Extent::getInline)
                     .mapToLong(Extent::getLength)
                     .sum();
@@ -114,12 +117,12 @@ final class TreeMove {
         try (Cursor current = context.transaction.range(Family.HEAD, from, end);
                 Cursor noncurrent = context.transaction.range(Family.VERSIONS, from, end)) {
             while (true) {
-                Item item = next(current, noncurrent);
+                Item item = next(volume, current, noncurrent);
                 if (item == null) {
                     return new Portion(items, true);
                 }
                 inlineBytes += item.inlineBytes();
-                extents += item.entry.getExtentsCount();
+                extents += item.extents.size();
                 boolean isFull = items.size() == limit || inlineBytes > MAX_INLINE_BYTES || extents > MAX_EXTENTS;
                 if (isFull && !items.isEmpty()) {
                     return new Portion(items, false);
@@ -130,7 +133,7 @@ final class TreeMove {
     }
 
     /** Returns the next record and moves its cursor past it; null if there is none. */
-    private static Item next(Cursor current, Cursor noncurrent) {
+    private Item next(VolumeState volume, Cursor current, Cursor noncurrent) {
         while (noncurrent.valid() && Keys.versionOf(noncurrent.key()) == 0) {
             // Only notes which version is the null version.
             noncurrent.next();
@@ -143,7 +146,12 @@ final class TreeMove {
             return null;
         }
         byte[] record = isNoncurrent ? Keys.entryOfVersion(next.key()) : next.key();
-        Item item = new Item(Keys.keyBytesOfEntry(record), ApplyContext.parseEntry(next.value()), !isNoncurrent);
+        Entry entry = ApplyContext.parseEntry(next.value());
+        Item item = new Item(
+                Keys.keyBytesOfEntry(record),
+                entry,
+                context.flat(volume.id, entry).getExtentsList(),
+                !isNoncurrent);
         next.next();
         return item;
     }
@@ -191,7 +199,7 @@ final class TreeMove {
         if (present != null) {
             entries.makeWay(to, target, present);
         }
-        Entry moved = withContent(from, to, item.entry);
+        Entry moved = withContent(from, to, item);
         to.addLock(moved.getLock());
         from.removeLock(item.entry.getLock());
         if (item.isCurrent) {
@@ -204,9 +212,9 @@ final class TreeMove {
     }
 
     /** Returns an entry for the target volume, which has references to its content there. */
-    private Entry withContent(VolumeState from, VolumeState to, Entry entry) {
-        Entry.Builder moved = entry.toBuilder().clearExtents();
-        for (Extent extent : entry.getExtentsList()) {
+    private Entry withContent(VolumeState from, VolumeState to, Item item) {
+        Entry.Builder moved = item.entry.toBuilder().clearExtents();
+        for (Extent extent : item.extents) {
             if (extent.getInline()) {
                 entries.references()
                         .addInline(

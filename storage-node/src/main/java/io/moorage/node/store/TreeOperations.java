@@ -142,7 +142,7 @@ final class TreeOperations {
         }
         for (KeyedEntry source : tree.sources) {
             byte[] to = moved(source.key, copy.getFrom(), copy.getTo());
-            store(volume, source.key, to, tree.replacedBy(to), copied(source.entry, copy));
+            store(volume, source.key, to, tree.replacedBy(to), copied(volume, source.entry, copy));
         }
         return TreeChange.newBuilder().setEntries(tree.sources.size()).build();
     }
@@ -156,7 +156,7 @@ final class TreeOperations {
         Preconditions.check(copy.getSource(), copy.getFrom(), source);
         Entry target = context.currentEntry(volume.id, to);
         Preconditions.check(copy.getTarget(), copy.getTo(), target);
-        Entry copied = copied(source, copy);
+        Entry copied = copied(volume, source, copy);
         entries.checkQuota(volume, to, target, copied.getSize());
         entries.checkReplaceable(volume, to, copy.getTo(), target);
         context.tree.checkPlace(volume, copy.getTo(), target);
@@ -184,13 +184,14 @@ final class TreeOperations {
         return entries.replace(volume, to, target, copied, Cause.copiedFrom(from));
     }
 
-    private Entry copied(Entry source, Copy copy) {
-        Entry.Builder entry = source.toBuilder()
-                .setVersion(context.version)
-                .setCreatedAtMs(context.timeMs)
-                .setModifiedAtMs(context.timeMs)
-                .clearLock()
-                .clearLeaseId();
+    private Entry copied(VolumeState volume, Entry source, Copy copy) {
+        Entry.Builder entry = (copy.hasRange() ? context.flat(volume.id, source) : source)
+                .toBuilder()
+                        .setVersion(context.version)
+                        .setCreatedAtMs(context.timeMs)
+                        .setModifiedAtMs(context.timeMs)
+                        .clearLock()
+                        .clearLeaseId();
         if (copy.hasRange()) {
             EntryOperations.clearDigests(entry);
             cutToRange(entry, copy);

@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.LongRange;
@@ -26,10 +27,10 @@ class FileTreeProperties {
 
     private static final int LOCKED_BYTES = 12;
 
-    @Property(tries = 24, seed = "1")
+    @Property(tries = 40, seed = "1")
     void treesEqualTheirModelsAndLeaveNothingBehind(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
         boolean migrates = seed % 4 == 0;
-        TreeSimulation simulation = new TreeSimulation(seed, !migrates);
+        TreeSimulation simulation = new TreeSimulation(seed, !migrates, 2 + (int) (seed % 3));
         for (int step = 0; step < 200; step++) {
             simulation.step();
         }
@@ -40,12 +41,17 @@ class FileTreeProperties {
         }
     }
 
+    @Example
+    void anImpliedDirectoryGoesWithItsLastKeyWhileTheTreeIsBuilt() {
+        treesEqualTheirModelsAndLeaveNothingBehind(231_218_228);
+    }
+
     /** The model only steers the commands: the volume refuses some that it expects to succeed. */
     @Property(tries = 40, seed = "1")
     void versionsLocksAndUploadsKeepTheTreeWhole(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
         VersionedCommands commands = new VersionedCommands(seed, StoreLimits.TREE_FORMAT);
         VersionModel model = new VersionModel(StoreLimits.TREE_FORMAT);
-        TreeStore group = new TreeStore();
+        TreeStore group = new TreeStore(2);
         long volume = group.create(VolumeSpec.newBuilder().setName("v").setMountable(true));
         for (int round = 1; round <= 30; round++) {
             CommandBatch.Builder batch = commands.batch(model, round).toBuilder();

@@ -9,20 +9,29 @@ import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.BuildTree;
 import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.CreateCall;
+import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ExtendedAttribute;
+import io.moorage.protocol.v1.JoinExtents;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.MoveCall;
+import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.PosixChange;
 import io.moorage.protocol.v1.Put;
+import io.moorage.protocol.v1.ReleasePin;
+import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VolumeSpec;
 import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What {@link FileTreeProperties} does not reach: limits, costs, damage, and groups of an earlier format. */
 class FileTreeTest {
@@ -119,16 +128,21 @@ class FileTreeTest {
         assertThat(group.store.view().checkReferences(volume).getFaultsList()).isEmpty();
     }
 
-    @Test
-    void aWriteAndARenameLeaveTheRecordsOfOtherExtentsAlone() {
+    /** The list of these extents has 1.4 MB. */
+    @ParameterizedTest
+    @CsvSource({"0, 20", "100000, 200"})
+    void aWriteAndARenameCostWhatTheyChange(long historyWindowMs, int maxRecords) {
+        VolumeSpec.Builder spec =
+                VolumeSpec.newBuilder().setName("v").setMountable(true).setHistoryWindowMs(historyWindowMs);
         group.apply(
                 volume,
-                Command.newBuilder()
-                        .setPut(Put.newBuilder()
-                                .setKey("f")
-                                .setContent(group.upload(ByteString.copyFrom(new byte[5000]), 10))));
-        long file = TreeStore.entries(group.store.view(), volume, 0)
-                .get("f")
+                Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setSpec(spec)));
+        Content content = group.upload(ByteString.copyFrom(new byte[400_000]), 10);
+        long file = group.apply(
+                        volume,
+                        Command.newBuilder().setPut(Put.newBuilder().setKey("f").setContent(content)))
+                .getChange()
+                .getEntry()
                 .getPosix()
                 .getFileId();
         Command.Builder write = TreeStore.command(MountRequest.newBuilder()
@@ -139,9 +153,70 @@ class FileTreeTest {
         write.getMountBuilder().setContent(group.upload(ByteString.copyFrom(new byte[20]), 20));
         for (Command.Builder command : List.of(
                 write, TreeStore.command(moving("f", TreePaths.ROOT_ID, "g").setSession(session)))) {
-            int before = group.mutations;
-            assertThat(group.apply(volume, command).getMount().hasFile()).isTrue();
-            assertThat(group.mutations - before).isLessThan(20);
+            int records = group.mutations;
+            long bytes = group.writtenBytes;
+            assertThat(group.apply(volume, command).getMount().getFile().getAllocatedBytes())
+                    .isEqualTo(400_000);
+            assertThat(group.mutations - records).isLessThan(maxRecords);
+            assertThat(group.writtenBytes - bytes).isLessThan(12_000);
         }
+        assertThat(group.store.view().checkReferences(volume).getFaultsList()).isEmpty();
+    }
+
+    @Test
+    void pagesAreInvisibleToJoinsAndToTheSpaceOfSnapshots() {
+        long plain = group.create(VolumeSpec.newBuilder().setName("plain"));
+        byte[] bytes = new byte[5000];
+        new Random(1).nextBytes(bytes);
+        ByteString content = ByteString.copyFrom(bytes);
+        group.apply(
+                plain, Command.newBuilder().setPut(Put.newBuilder().setKey("f").setContent(group.upload(content, 10))));
+        long flat = snapshot(plain, "flat");
+        VolumeSpec.Builder mountable = VolumeSpec.newBuilder().setName("plain").setMountable(true);
+        group.apply(
+                plain,
+                Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setSpec(mountable)));
+        group.apply(
+                plain, Command.newBuilder().setBuildTree(BuildTree.newBuilder().setLimit(1000)));
+        Entry paged = group.store.view().stat(plain, "f", 0, false).orElseThrow();
+        assertThat(ExtentPages.isPaged(paged)).isTrue();
+        assertThat(group.content(group.store.view(), plain, paged)).isEqualTo(content);
+
+        snapshot(plain, "paged");
+        JoinExtents.Builder join = JoinExtents.newBuilder()
+                .setKey("f")
+                .addAllExtents(
+                        group.store.view().locate(plain, paged).getExtentsList().subList(50, 150))
+                .setJoined(group.upload(content.substring(500, 1500), 1000).getStored());
+        assertThat(group.apply(plain, Command.newBuilder().setJoinExtents(join)).hasDone())
+                .isTrue();
+        StoreView view = group.store.view();
+        assertThat(group.content(view, plain, view.stat(plain, "f", 0, false).orElseThrow()))
+                .isEqualTo(content);
+        assertThat(group.content(view, plain, view.stat(plain, "f", flat, false).orElseThrow()))
+                .isEqualTo(content);
+        assertThat(view.checkReferences(plain).getFaultsList()).isEmpty();
+
+        group.apply(
+                plain,
+                Command.newBuilder().setReleasePin(ReleasePin.newBuilder().setName("flat")));
+        group.apply(0, SingleVolume.sweep(1000));
+        long exclusive =
+                group.store.view().history(plain).exclusiveSpace("paged").getBytes();
+        long before = storedBytes(plain);
+        group.apply(
+                plain,
+                Command.newBuilder().setReleasePin(ReleasePin.newBuilder().setName("paged")));
+        group.apply(0, SingleVolume.sweep(1000));
+        assertThat(before - storedBytes(plain)).isEqualTo(exclusive).isGreaterThan(1000);
+    }
+
+    private long snapshot(long id, String name) {
+        CreatePin.Builder pin = CreatePin.newBuilder().setName(name).setKind(PinKind.PIN_KIND_SNAPSHOT);
+        return group.apply(id, Command.newBuilder().setCreatePin(pin)).getVersion();
+    }
+
+    private long storedBytes(long id) {
+        return group.store.view().volume(id).orElseThrow().getUsage().getStoredBytes();
     }
 }

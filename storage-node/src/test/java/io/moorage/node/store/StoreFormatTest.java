@@ -73,14 +73,14 @@ class StoreFormatTest {
     @Test
     void mountableVolumesWriteTheSameBytesAsInAllBuildsOfFormat11() {
         for (long seed = 1; seed <= 8; seed++) {
-            TreeSimulation simulation = new TreeSimulation(seed, true);
+            TreeSimulation simulation = new TreeSimulation(seed, true, seed % 2 == 0 ? 2 : ExtentPages.FAN_OUT);
             for (int step = 0; step < 200; step++) {
                 simulation.step();
             }
             hash = 31 * (31 * hash + simulation.group.hash)
                     + simulation.group.store.position().hash();
         }
-        assertThat(hash).isEqualTo(-437674007876345000L);
+        assertThat(hash).isEqualTo(171674308357749782L);
     }
 
     /** Returns what a store is created from, as if it had been raised to a format before its first log entry. */

@@ -88,14 +88,15 @@ final class TreeSimulation {
         VolumeSpec.Builder spec;
     }
 
-    final TreeStore group = new TreeStore();
+    final TreeStore group;
     private final Random random;
     private final boolean hasExtentFiles;
     private final List<Modelled> volumes = new ArrayList<>();
     private Modelled volume = new Modelled();
     private TreeModel model;
 
-    TreeSimulation(long seed, boolean hasExtentFiles) {
+    TreeSimulation(long seed, boolean hasExtentFiles, int pageFanOut) {
+        this.group = new TreeStore(pageFanOut);
         this.random = new Random(seed);
         this.hasExtentFiles = hasExtentFiles;
         volume.spec = VolumeSpec.newBuilder().setName("v").setMountable(random.nextBoolean());

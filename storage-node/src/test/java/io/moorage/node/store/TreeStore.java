@@ -37,13 +37,13 @@ final class TreeStore {
     static final ByteString HOLDER = ByteString.copyFromUtf8("holder");
 
     final MemoryKeyValueStore records = StoreFormatTest.emptyStore(StoreLimits.TREE_FORMAT);
-    final GroupStore store = new GroupStore(Reflection.newProxy(KeyValueStore.class, (proxy, method, arguments) -> {
-        this.mutations += method.getName().equals("write") ? ((List<?>) arguments[1]).size() : 0;
-        return method.invoke(records, arguments);
-    }));
+    final GroupStore store;
 
     /** Records that were written or deleted so far. */
     int mutations;
+
+    /** Of their values. */
+    long writtenBytes;
 
     /** Extents that the store has asked the replicas to keep, by the high half of their id. */
     final Map<Long, Long> ownersOfExtents = new TreeMap<>();
@@ -53,7 +53,30 @@ final class TreeStore {
 
     private final MemoryKeyValueStore restarted = StoreFormatTest.emptyStore(StoreLimits.TREE_FORMAT);
     private final List<ByteString> uploaded = new ArrayList<>();
-    private GroupStore twin = new GroupStore(restarted);
+    private final int pageFanOut;
+    private GroupStore twin;
+
+    TreeStore() {
+        this(ExtentPages.FAN_OUT);
+    }
+
+    TreeStore(int pageFanOut) {
+        this.pageFanOut = pageFanOut;
+        this.twin = new GroupStore(restarted, pageFanOut);
+        this.store = new GroupStore(
+                Reflection.newProxy(KeyValueStore.class, (proxy, method, arguments) -> {
+                    if (method.getName().equals("write")) {
+                        ((List<?>) arguments[1]).forEach(each -> count((KeyValueStore.Mutation) each));
+                    }
+                    return method.invoke(records, arguments);
+                }),
+                pageFanOut);
+    }
+
+    private void count(KeyValueStore.Mutation mutation) {
+        mutations++;
+        writtenBytes += mutation.value() == null ? 0 : mutation.value().length;
+    }
 
     Result apply(long volume, Command.Builder command) {
         return apply(CommandBatch.newBuilder().setElapsedMs(10).addCommands(command.setVolumeId(volume)))
@@ -65,7 +88,7 @@ final class TreeStore {
         CommandBatch batch = commands.setTimestampMs(Math.max(commands.getTimestampMs(), 10 * index))
                 .build();
         GroupStore.ApplyOutcome outcome = store.apply(1, index, batch);
-        twin = index % 7 == 0 ? new GroupStore(restarted) : twin;
+        twin = index % 7 == 0 ? new GroupStore(restarted, pageFanOut) : twin;
         twin.apply(1, index, batch);
         assertThat(twin.position()).isEqualTo(store.position());
         outcome.referenced().forEach(extent -> ownersOfExtents.put(extent.idHigh(), extent.volumeId()));

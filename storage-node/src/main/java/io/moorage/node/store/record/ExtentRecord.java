@@ -35,6 +35,16 @@ public record ExtentRecord(
         return new ExtentRecord(references, length, crc32c, null, 0, ExtentForm.getDefaultInstance());
     }
 
+    /** An inline extent that is shared. Its record has no checksum; that field tells whether it is a page of extents. */
+    public static ExtentRecord inline(int references, Extent extent) {
+        return local(references, extent.getStoredLength(), extent.hasPage() ? 1 : 0);
+    }
+
+    /** For the record of an inline extent. */
+    public boolean isPage() {
+        return plainCrc32c == 1;
+    }
+
     /** An extent that this group stores as a data group. */
     public static ExtentRecord held(int length, int crc32c, long heldAtMs) {
         return new ExtentRecord(1, length, crc32c, null, heldAtMs, ExtentForm.getDefaultInstance());

@@ -50,7 +50,8 @@
  * <tr><td></td><td>volume, key, 0 (1 byte), ~(version + 2<sup>62</sup>)</td><td>version that deleted it, {@code Entry}: a noncurrent
  *     version that a client is reading</td></tr>
  * <tr><td>PINS</td><td>volume, name</td><td>{@code Pin}</td></tr>
- * <tr><td>DATA</td><td>volume, extent id (16 bytes)</td><td>the bytes of an inline extent; for another extent the group time
+ * <tr><td>DATA</td><td>volume, extent id (16 bytes)</td><td>the bytes of an inline extent, or an {@code ExtentList}, see
+ *     {@code ExtentPages}; for another extent the group time
  *     of its last read, see {@code ReadTimes}. Empty in an unfinished clone: the bytes are still in its source</td></tr>
  * <tr><td></td><td>volume, 0 (16 bytes), "f", file id</td><td>the key of that file of a mountable volume, see {@code FileIndex}</td></tr>
  * <tr><td></td><td>volume, 0 (16 bytes), "c", file id</td><td>empty: the file may need compaction, see {@code RangeWrites}</td></tr>
