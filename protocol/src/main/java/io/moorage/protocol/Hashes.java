@@ -10,7 +10,23 @@ import javax.crypto.spec.SecretKeySpec;
 public final class Hashes {
     private static final String HMAC = "HmacSHA256";
 
+    /** Copying these is several times cheaper than looking the algorithms up. They never change. */
+    private static final MessageDigest SHA_256 = newDigest("SHA-256");
+
+    private static final Mac HMAC_SHA_256 = findHmac();
+
     private Hashes() {}
+
+    private static Mac findHmac() {
+        try {
+            Mac mac = Mac.getInstance(HMAC);
+            // Chooses the provider.
+            mac.init(new SecretKeySpec(new byte[1], HMAC));
+            return mac;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every JDK has " + HMAC, e);
+        }
+    }
 
     /** @param algorithm one that every JDK has, such as MD5 or SHA-512 */
     public static MessageDigest newDigest(String algorithm) {
@@ -22,7 +38,11 @@ public final class Hashes {
     }
 
     public static MessageDigest newSha256() {
-        return newDigest("SHA-256");
+        try {
+            return (MessageDigest) SHA_256.clone();
+        } catch (CloneNotSupportedException e) {
+            return newDigest("SHA-256");
+        }
     }
 
     /** Returns the SHA-256 of a text's UTF-8 bytes. */
@@ -32,11 +52,19 @@ public final class Hashes {
 
     public static Mac newHmacSha256(byte[] key) {
         try {
-            Mac mac = Mac.getInstance(HMAC);
+            Mac mac = copyOfHmac();
             mac.init(new SecretKeySpec(key, HMAC));
             return mac;
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("every JDK has " + HMAC, e);
+        }
+    }
+
+    private static Mac copyOfHmac() throws GeneralSecurityException {
+        try {
+            return (Mac) HMAC_SHA_256.clone();
+        } catch (CloneNotSupportedException e) {
+            return Mac.getInstance(HMAC);
         }
     }
 

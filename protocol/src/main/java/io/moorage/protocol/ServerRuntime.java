@@ -14,5 +14,7 @@ public final class ServerRuntime {
         Security.setProperty("networkaddress.cache.negative.ttl", "1");
         // Netty would load the JDK's Flight Recorder for events that are not recorded.
         System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
+        // The leak detector takes a stack trace for one buffer in a hundred, and wraps that buffer.
+        System.getProperties().putIfAbsent("io.netty.leakDetection.level", "disabled");
     }
 }

@@ -59,7 +59,7 @@ public record ClientConnection(String address, boolean isSecure, String tlsVersi
     }
 
     private static boolean isTrusted(String address, List<IpRange> proxies) {
-        return proxies.stream().anyMatch(range -> range.contains(address));
+        return !proxies.isEmpty() && proxies.stream().anyMatch(range -> range.contains(address));
     }
 
     /** The addresses that the proxies recorded, beginning with the original client. */

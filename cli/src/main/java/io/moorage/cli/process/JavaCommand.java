@@ -35,6 +35,12 @@ public final class JavaCommand {
     public static List<String> ofPod(
             String mainClass, ClassArchive archive, ManagedProcess process, Path config, int heapMiB) {
         List<String> command = jvm(process, archive, heapMiB);
+        // The first requests take ten times as long in the interpreter. So compile a method after 64 calls, not 256.
+        command.addAll(List.of(
+                "-XX:Tier0InvokeNotifyFreqLog=5",
+                "-XX:Tier3InvocationThreshold=50",
+                "-XX:Tier3MinInvocationThreshold=25",
+                "-XX:Tier3CompileThreshold=500"));
         String options = System.getProperty(CHILD_JVM_OPTIONS, System.getenv(JVM_OPTIONS));
         if (options != null && !options.isBlank()) {
             command.addAll(List.of(options.trim().split("\\s+")));

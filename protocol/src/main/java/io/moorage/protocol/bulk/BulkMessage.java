@@ -22,8 +22,16 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public record BulkMessage<T extends Message>(T fields, ByteBuf data) {
 
-    /** The pool for the data of messages, and for the buffers of bulk connections. */
-    public static final ByteBufAllocator BUFFERS = PooledByteBufAllocator.DEFAULT;
+    /**
+     * The pool for the data of messages, and for the buffers of bulk connections. Netty frees a chunk of a pool as soon as it is empty, and
+     * clears each new one. With its two arenas for each core and chunks of 4 MiB, that takes a tenth of the CPU time of a read. So this pool
+     * has one arena, with chunks of 16 MiB unless the process is small.
+     */
+    public static final ByteBufAllocator BUFFERS =
+            new PooledByteBufAllocator(true, 0, 1, 8192, Runtime.getRuntime().maxMemory() < 200 << 20 ? 9 : 11);
+
+    /** Keeps the first chunk from becoming empty. */
+    static final ByteBuf ANCHOR = BUFFERS.directBuffer(1);
 
     /** Converts from and to the ordinary form of a message, for calls over HTTP/2. These never refer to a pooled buffer. */
     static final class Marshaller<T extends Message> implements MethodDescriptor.Marshaller<BulkMessage<T>> {

@@ -1,5 +1,6 @@
 package io.moorage.node.extent;
 
+import com.google.common.base.Strings;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.protocol.Reasons;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -303,7 +303,7 @@ public final class ExtentStore implements AutoCloseable {
     }
 
     Path pathOf(long volume, long file) {
-        return directoryOf(volume).resolve(String.format(Locale.ROOT, "%010d.ext", file));
+        return directoryOf(volume).resolve(Strings.padStart(Long.toString(file), 10, '0') + ".ext");
     }
 
     /** Whether the file takes new extents. */

@@ -360,24 +360,31 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
             ByteString groupId, ReadConcern concern, long deadline, Function<StoreView, Answer.Builder> body) {
         UUID group = GrpcCalls.groupId(groupId);
         Replica replica = raft.replica(group);
-        CompletableFuture<Long> fresh = switch (concern.getConsistency()) {
-            case CONSISTENCY_EVENTUAL -> CompletableFuture.completedFuture(0L);
+        Function<Long, Answer.Builder> answer = index -> {
+            replica.awaitIndex(index, deadline);
+            try (Replica.Reading reading = replica.read(concern.getMinVersion(), deadline)) {
+                return body.apply(reading.view());
+            }
+        };
+        return switch (concern.getConsistency()) {
+            case CONSISTENCY_EVENTUAL -> CompletableFuture.supplyAsync(() -> answer.apply(0L), reads);
             case CONSISTENCY_STRONG ->
                 raft.readIndex(group)
                         // Also on other members: the proposal then fails with NOT_LEADER and the leader's id.
-                        .exceptionallyCompose(unconfirmed -> barrier(group, deadline));
-            // On the read executor, as Ratis may block.
+                        .exceptionallyCompose(unconfirmed -> barrier(group, deadline))
+                        .thenApplyAsync(answer, reads);
+            // On the read executor, as Ratis may block. A valid lease is confirmed at once, and needs no second thread.
             default ->
-                CompletableFuture.supplyAsync(() -> raft.confirmLease(group), reads)
-                        .thenCompose(lease -> lease.thenApply(done -> 0L));
+                CompletableFuture.supplyAsync(
+                                () -> {
+                                    CompletableFuture<Long> lease =
+                                            raft.confirmLease(group).thenApply(done -> 0L);
+                                    return lease.isDone()
+                                            ? lease.thenApply(answer)
+                                            : lease.thenApplyAsync(answer, reads);
+                                },
+                                reads)
+                        .thenCompose(Function.identity());
         };
-        return fresh.thenApplyAsync(
-                index -> {
-                    replica.awaitIndex(index, deadline);
-                    try (Replica.Reading reading = replica.read(concern.getMinVersion(), deadline)) {
-                        return body.apply(reading.view());
-                    }
-                },
-                reads);
     }
 }
