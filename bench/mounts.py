@@ -21,7 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from compare import CHECKOUT, ENDINGS, names, number, size
+from compare import CHECKOUT, ENDINGS, launcher, names, number, size
 from comparison import BenchError
 from comparison.moorage import Moorage
 from comparison.peers import Minio, SeaweedFs
@@ -46,7 +46,7 @@ def fio(work: Work, pattern: str, block: str, jobs: int, *options: str) -> dict[
     """Returns the rates of a run. A read first drops the file's pages, and a write ends with fsync."""
     command = ["fio", f"--name=of{jobs}", f"--directory={work.directory}", f"--rw={pattern}", f"--bs={block}"]
     command += [f"--size={work.file_bytes // jobs}", f"--numjobs={jobs}", "--group_reporting", "--fallocate=none"]
-    command += ["--end_fsync=1", "--refill_buffers", "--thread", "--output-format=json", *options]
+    command += ["--end_fsync=1", "--thread", "--output-format=json", *options]
     output = subprocess.run(command, check=True, capture_output=True, text=True).stdout
     rates: dict[str, float] = json.loads(output)["jobs"][0]["read" if "read" in pattern else "write"]
     return rates
@@ -139,7 +139,7 @@ class Bench:
 
     def __init__(self, options: argparse.Namespace, work: Path, cleanup: contextlib.ExitStack) -> None:
         self.options, self.work, self.cleanup = options, work, cleanup
-        self.moorage = Moorage(work / "moorage", options.port_base, "Moorage", CHECKOUT / "moorage", 3, {})
+        self.moorage = Moorage(work / "moorage", options.port_base, "Moorage", options.moorage, 3, {})
 
     def start(self, store: Store) -> None:
         store.directory.mkdir()
@@ -163,13 +163,13 @@ class Bench:
         store.require_loopback()
 
     def start_moorage(self) -> None:
-        store, launcher = self.moorage, str(CHECKOUT / "moorage")
+        store, program = self.moorage, str(self.options.moorage)
         self.start(store)
         if "moorage" in self.options.systems:
-            store.run(launcher, "volume", "create", "mounted", "--mountable")
-            self.mount(store, "moorage", launcher, "mount", f"--state-directory={self.work}/state", "mounted", "{}")
+            store.run(program, "volume", "create", "mounted", "--mountable")
+            self.mount(store, "moorage", program, "mount", f"--state-directory={self.work}/state", "mounted", "{}")
         if "s3fs" in self.options.systems:
-            printed = store.run(launcher, "user", "create", "s3fs", "--grant", f"{BUCKET}:Admin")
+            printed = store.run(program, "user", "create", "s3fs", "--grant", f"{BUCKET}:Admin")
             keys = dict(line.split("=", 1) for line in printed.splitlines() if "=" in line)
             store.environment |= {
                 "AWSACCESSKEYID": keys["AWS_ACCESS_KEY_ID"],
@@ -199,11 +199,11 @@ class Bench:
         self.mount(store, "juicefs", program, "--no-agent", "mount", *options, names_at, "{}")
 
     def measure(self) -> dict[str, dict[str, list[float]]]:
-        """Returns the figures of each row and system. Turn 0 warms up, with small amounts."""
+        """Returns the figures of each row and system. Turn 0 warms up."""
         options = self.options
         figures: dict[str, dict[str, list[float]]] = {}
         for turn in range(options.turns + 1):
-            amounts = (options.size, options.files, options.seconds) if turn else (32 * MIB, 1000, 3)
+            amounts = (options.size, options.files, options.seconds) if turn else (options.size, 1000, 3)
             for group in (group for group in options.rows if turn or group in ("stream", "small")):
                 for system in options.systems:
                     work = Work(self.work / f"{system}-mount" / f"turn-{turn}", *amounts)
@@ -225,6 +225,7 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("--tools", type=Path, metavar="DIR", help="has weed and minio in bin/ (default: the PATH has them)")
+    add("--moorage", type=launcher, default=str(CHECKOUT), metavar="PATH", help="installation (default: this checkout)")
     add("--systems", type=names(SYSTEMS), default=SYSTEMS, help=f"of {', '.join(SYSTEMS)} (default: all)")
     add("--rows", type=names(ROWS), default=list(ROWS), help=f"of {', '.join(ROWS)} (default: all)")
     add("--turns", type=number(int, 1, 100), default=3, help="the table has their medians (default: %(default)s)")

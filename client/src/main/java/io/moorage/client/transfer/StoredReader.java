@@ -31,13 +31,13 @@ import java.util.stream.Stream;
  * that connection nor a thread of the replica.
  */
 public final class StoredReader implements ExtentDecoder.Source {
-    private static final int CALLS_AHEAD = 3;
+    private static final int CALLS_AHEAD = 2;
 
     /** How long a download waits for memory before it fails with SLOW_DOWN. */
     private static final Duration BUDGET_TIMEOUT = Duration.ofSeconds(15);
 
     /** Pieces per call, if there is memory for them: the overhead of a call equals that of some hundred kilobytes. */
-    private static final int PIECES_PER_CALL = 2;
+    private static final int PIECES_PER_CALL = 4;
 
     private static final int PIECES_PER_COLD_READ = 4;
 

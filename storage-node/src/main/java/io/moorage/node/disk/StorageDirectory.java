@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -62,6 +63,7 @@ public final class StorageDirectory implements AutoCloseable {
     private final Path root;
     private final Identity identity;
     private final FileChannel lockChannel;
+    private FileStore fileStore;
 
     private StorageDirectory(Path root, Identity identity, FileChannel lockChannel) {
         this.root = root;
@@ -129,11 +131,19 @@ public final class StorageDirectory implements AutoCloseable {
 
     /** Bytes that this process can still write to the file system. */
     public long freeBytes() throws IOException {
-        return Files.getFileStore(root).getUsableSpace();
+        return fileStore().getUsableSpace();
     }
 
     public long capacityBytes() throws IOException {
-        return Files.getFileStore(root).getTotalSpace();
+        return fileStore().getTotalSpace();
+    }
+
+    /** Finding it takes a search of all mounts of the machine, so that is done once. */
+    private synchronized FileStore fileStore() throws IOException {
+        if (fileStore == null) {
+            fileStore = Files.getFileStore(root);
+        }
+        return fileStore;
     }
 
     @Override

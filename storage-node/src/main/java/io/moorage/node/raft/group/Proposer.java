@@ -69,7 +69,11 @@ public final class Proposer {
     private boolean senderCalled;
 
     /** @param deadlineNanos by System.nanoTime(); a command that still waits then is not sent */
-    private record Proposal(Command command, int bytes, long deadlineNanos, CompletableFuture<Result> result) {}
+    private record Proposal(Command command, int bytes, long deadlineNanos, CompletableFuture<Result> result) {
+        boolean commitsUpload() {
+            return command.getPut().getContent().hasStored();
+        }
+    }
 
     /** The commands of one log entry, and on the leader that proposed them their results. */
     static final class Batch {
@@ -158,6 +162,9 @@ public final class Proposer {
             }
             queue.add(proposal);
             queuedBytes += bytes;
+            if (!proposal.commitsUpload()) {
+                scheduler.otherCommandWaits();
+            }
         }
         callSender();
         return proposal.result();
@@ -283,7 +290,9 @@ public final class Proposer {
             long delayNanos;
             synchronized (this) {
                 long now = System.nanoTime();
-                delayNanos = scheduler.answered(proposals.size(), queue.size(), now - began, now);
+                boolean areUploads = proposals.stream().allMatch(Proposal::commitsUpload)
+                        && queue.stream().allMatch(Proposal::commitsUpload);
+                delayNanos = scheduler.answered(proposals.size(), queue.size(), areUploads, now - began, now);
             }
             callSender();
             try {

@@ -22,7 +22,7 @@ class BatchSchedulerTest {
         for (int i = 0; i < 3; i++) {
             assertThat(maySend(1)).isTrue();
             scheduler.sent();
-            assertThat(scheduler.answered(1, 0, MS, now)).isZero();
+            assertThat(scheduler.answered(1, 0, false, MS, now)).isZero();
         }
     }
 
@@ -30,7 +30,7 @@ class BatchSchedulerTest {
     void commandsThatArriveDuringABatchShareTheNextOne() {
         scheduler.sent();
         assertThat(maySend(BatchScheduler.LARGE_COMMANDS - 1)).isFalse();
-        assertThat(scheduler.answered(FEW, 5, MS, now)).isZero();
+        assertThat(scheduler.answered(FEW, 5, false, MS, now)).isZero();
         assertThat(maySend(5)).isTrue();
     }
 
@@ -47,7 +47,7 @@ class BatchSchedulerTest {
     @Test
     void nextBatchWaitsForTheClientsThatWereJustAnswered() {
         scheduler.sent();
-        assertThat(scheduler.answered(30, 20, MS, now)).isEqualTo(MS);
+        assertThat(scheduler.answered(30, 20, false, MS, now)).isEqualTo(MS);
         assertThat(maySend(49)).isFalse();
         assertThat(maySend(50)).isTrue();
     }
@@ -55,7 +55,7 @@ class BatchSchedulerTest {
     @Test
     void delayEndsAfterTheDurationOfTheLastBatch() {
         scheduler.sent();
-        long delay = scheduler.answered(30, 20, MS, now);
+        long delay = scheduler.answered(30, 20, false, MS, now);
         now += delay - 1;
         assertThat(maySend(20)).isFalse();
         now++;
@@ -66,26 +66,39 @@ class BatchSchedulerTest {
     @Test
     void delayIsTwoMillisecondsAtMost() {
         scheduler.sent();
-        assertThat(scheduler.answered(30, 20, 1000 * MS, now)).isEqualTo(2 * MS);
+        assertThat(scheduler.answered(30, 20, false, 1000 * MS, now)).isEqualTo(2 * MS);
     }
 
     @Test
     void largeBatchIsNotDelayed() {
         scheduler.sent();
-        scheduler.answered(500, 20, MS, now);
+        scheduler.answered(500, 20, false, MS, now);
         assertThat(maySend(BatchScheduler.LARGE_COMMANDS)).isTrue();
         scheduler.sent();
-        assertThat(scheduler.answered(500, BatchScheduler.LARGE_COMMANDS, MS, now))
+        assertThat(scheduler.answered(500, BatchScheduler.LARGE_COMMANDS, false, MS, now))
                 .isZero();
     }
 
     @Test
     void smallBatchIsNotFollowedByADelay() {
         scheduler.sent();
-        scheduler.answered(30, 20, MS, now);
+        scheduler.answered(30, 20, false, MS, now);
         scheduler.sent();
-        assertThat(scheduler.answered(FEW, 1, MS, now)).isZero();
+        assertThat(scheduler.answered(FEW, 1, false, MS, now)).isZero();
         assertThat(maySend(1)).isTrue();
+    }
+
+    @Test
+    void uploadsThatHaveMetWaitForMoreUntilAnotherCommandArrives() {
+        scheduler.sent();
+        assertThat(scheduler.answered(1, 0, true, 10 * MS, now)).isZero();
+        scheduler.sent();
+        assertThat(scheduler.answered(1, 1, true, 10 * MS, now)).isEqualTo(10 * MS);
+        assertThat(maySend(5)).isFalse();
+        scheduler.otherCommandWaits();
+        assertThat(maySend(6)).isTrue();
+        scheduler.sent();
+        assertThat(scheduler.answered(6, 0, true, 1000 * MS, now)).isEqualTo(30 * MS);
     }
 
     private boolean maySend(int waiting) {
