@@ -60,6 +60,12 @@ def scattered(pattern: str) -> Callable[[Work], float]:
     return lambda work: fio(work, pattern, "4k", 1, "--runtime=1", f"--io_size={work.file_bytes // 16}")["iops"]
 
 
+def crowd(work: Work) -> float:
+    """Keeps 64 calls of each kind in flight, which takes a daemon to its limits of memory."""
+    patterns = ("write", "read", "randread", "randwrite")
+    return sum(fio(work, each, "1M", 64, "--runtime=10")["bw_bytes"] for each in patterns) / len(patterns) / MIB
+
+
 def create(work: Work) -> float:
     directory = work.directory / "small"
     directory.mkdir()
@@ -99,6 +105,7 @@ ROWS: dict[str, dict[str, Callable[[Work], float]]] = {
         "random reads of 4 KiB, ops/s": scattered("randread"),
         "random writes of 4 KiB, ops/s": scattered("randwrite"),
     },
+    "crowd": {"64 files at once, mean MiB/s of four patterns": crowd},
     "small": {"create files of 4 KiB, files/s": create, "list them with sizes, files/s": list_long},
     "git": {"`git clone`, s": clone},
 }
@@ -204,7 +211,7 @@ class Bench:
         figures: dict[str, dict[str, list[float]]] = {}
         for turn in range(options.turns + 1):
             amounts = (options.size, options.files, options.seconds) if turn else (options.size, 1000, 3)
-            for group in (group for group in options.rows if turn or group in ("stream", "small")):
+            for group in (group for group in options.rows if turn or group in ("stream", "streams", "small")):
                 for system in options.systems:
                     work = Work(self.work / f"{system}-mount" / f"turn-{turn}", *amounts)
                     work.directory.mkdir(parents=True, exist_ok=True)
@@ -235,8 +242,8 @@ def parse_options() -> argparse.Namespace:
     add("--directory", type=Path, metavar="DIR", help="holds the data during the run (default: the temporary one)")
     add("--port-base", type=number(int, 1024, 32000), default=26000, help="first of 300 ports (default: %(default)s)")
     options = parser.parse_args()
-    if options.size % (4 * MIB):
-        parser.error("--size must be a multiple of 4MiB")
+    if options.size % (64 * MIB):
+        parser.error("--size must be a multiple of 64MiB")
     return options
 
 

@@ -225,7 +225,7 @@ public final class VolumeMounts {
         long bytes = 0;
         for (WriteRange range : write.getRangesList()) {
             long more = range.getHole() ? 0 : range.getLength();
-            if (more < 0 || more > StoreLimits.MAX_MOUNT_IO_BYTES - bytes) {
+            if (more < 0 || more > StoreLimits.MAX_MOUNT_WRITE_BYTES - bytes) {
                 throw new MoorageException(
                         ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
                         "the ranges have more than 32 MiB; write them in several calls");

@@ -120,8 +120,10 @@ public final class StoreLimits {
 
     public static final int MAX_EXPIRE_LEASES = 1000;
 
-    /** Bytes that one call of a mount reads or writes. */
-    public static final int MAX_MOUNT_IO_BYTES = 32 << 20;
+    /** Bytes that one call of a mount writes. */
+    public static final int MAX_MOUNT_WRITE_BYTES = 32 << 20;
+
+    public static final int MAX_MOUNT_READ_BYTES = 128 << 20;
 
     /** Ranges that one call of a mount writes. */
     public static final int MAX_WRITE_RANGES = 1024;

@@ -22,9 +22,11 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -118,6 +120,28 @@ class MountCommandTest {
 
         Files.delete(first.resolve("log"));
         await().until(() -> Files.notExists(second.resolve("log")));
+    }
+
+    /** The file is longer than the ring of a read-ahead, and has enough extents to be in pages. */
+    @Test
+    void aLongFragmentedFileReadsWhole() throws Exception {
+        String volume = "kernel-long";
+        assertStatus(json("POST", "/storage/volumes", "{'name':'" + volume + "','mountable':true}"), 201);
+        Random random = new Random(1);
+        byte[] bytes = new byte[24 << 20];
+        random.nextBytes(bytes);
+        try (MountProcess mount = new MountProcess(directory.resolve("long"), environment, volume)) {
+            Path path = Files.write(mount.awaitMounted().resolve("long"), bytes);
+            try (FileChannel file = FileChannel.open(path, WRITE)) {
+                for (int i = 0; i < 300; i++) {
+                    int at = random.nextInt(bytes.length - 100);
+                    Arrays.fill(bytes, at, at + 100, (byte) i);
+                    file.write(ByteBuffer.wrap(bytes, at, 100), at);
+                }
+            }
+            assertThat(Arrays.mismatch(Files.readAllBytes(path), bytes)).isEqualTo(-1);
+            assertThat(Arrays.mismatch(rest.files(volume).get("long"), bytes)).isEqualTo(-1);
+        }
     }
 
     @Test

@@ -69,7 +69,7 @@ public final class MountsApi {
             respond(exchange, refusal(error.get(), Reasons.of(e)), 0);
         } finally {
             // The server closes a connection with unread data, and the sender would miss the answer.
-            ByteStreams.exhaust(ByteStreams.limit(body, StoreLimits.MAX_MOUNT_IO_BYTES + 1L));
+            ByteStreams.exhaust(ByteStreams.limit(body, StoreLimits.MAX_MOUNT_WRITE_BYTES + 1L));
         }
     }
 

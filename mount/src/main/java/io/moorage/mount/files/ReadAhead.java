@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Fetches the bytes that a sequential reader of one open file will want next. Thread-safe.
  *
- * <p>It keeps two adjacent {@link Segment}s, which grow with the length of the run from 256 KiB to 32 MiB, because each call costs as much
+ * <p>It keeps two adjacent {@link Segment}s, which grow with the length of the run from 256 KiB to 128 MiB, because each call costs as much
  * as a few MiB. It is only a cache: when a segment fails, is outdated, or no buffer is free, the caller reads for itself.
  */
 @NullMarked
@@ -105,7 +105,7 @@ final class ReadAhead {
         long next = segments.isEmpty() ? offset : fetchedUpTo();
         long lead = Math.min(LEAD_BYTES, GROWTH * runBytes);
         while (sequential && next < Math.min(size, end + lead) && segments.size() < MAX_SEGMENTS) {
-            long wanted = Math.min(StoreLimits.MAX_MOUNT_IO_BYTES, Math.max(MIN_SEGMENT_BYTES, GROWTH * runBytes));
+            long wanted = Math.min(StoreLimits.MAX_MOUNT_READ_BYTES, Math.max(MIN_SEGMENT_BYTES, GROWTH * runBytes));
             int reserve = next < end ? 0 : RESERVED_BUFFERS;
             Segment segment = add(next, (int) Math.min(wanted, size - next), generation, reserve);
             if (segment == null) {

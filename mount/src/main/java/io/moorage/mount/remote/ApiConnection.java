@@ -12,6 +12,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -22,6 +23,7 @@ import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.HttpException;
 import org.apache.hc.core5.http.config.Http1Config;
 import org.apache.hc.core5.http.impl.io.DefaultBHttpClientConnection;
+import org.apache.hc.core5.http.io.SessionInputBuffer;
 import org.apache.hc.core5.http.io.entity.EntityTemplate;
 import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
 import org.apache.hc.core5.io.Closer;
@@ -44,8 +46,19 @@ final class ApiConnection {
     /** The most that the JDK passes to one system call on a socket. */
     private static final int TRANSFER_BYTES = 128 * 1024;
 
-    private final Socket socket = new Socket(java.net.Proxy.NO_PROXY);
-    private final DefaultBHttpClientConnection http = new DefaultBHttpClientConnection(HTTP);
+    private final DefaultBHttpClientConnection http = new DefaultBHttpClientConnection(HTTP) {
+        @Override
+        protected InputStream createContentInputStream(long length, SessionInputBuffer buffer, InputStream stream) {
+            SocketChannel plain = socket.getChannel();
+            return length > 0 && plain != null
+                    ? new PlainBody(length, buffer, stream, plain)
+                    : super.createContentInputStream(length, buffer, stream);
+        }
+    };
+
+    /** Has a channel if it is connected without TLS. */
+    private volatile Socket socket = new Socket(java.net.Proxy.NO_PROXY);
+
     private final ApiAccess access;
     private final URI server;
     private byte[] transfer = new byte[0];
@@ -81,6 +94,9 @@ final class ApiConnection {
     /** The context is null for plain HTTP. */
     void connect(@Nullable SSLContext tls) throws IOException {
         int port = server.getPort() >= 0 ? server.getPort() : tls == null ? 80 : 443;
+        if (tls == null) {
+            socket = SocketChannel.open().socket();
+        }
         socket.setTcpNoDelay(true);
         socket.connect(new InetSocketAddress(server.getHost(), port));
         if (tls == null) {
@@ -150,11 +166,15 @@ final class ApiConnection {
 
     /** Moves the next bytes of a response to a buffer, which must have room. */
     void receiveInto(InputStream body, ByteBuffer target) throws IOException {
-        int count = body.read(transfer(), 0, Math.min(TRANSFER_BYTES, target.remaining()));
-        if (count < 0) {
-            throw new EOFException();
+        if (body instanceof PlainBody plain && plain.isAtSocket()) {
+            plain.readInto(target);
+        } else {
+            int count = body.read(transfer(), 0, Math.min(TRANSFER_BYTES, target.remaining()));
+            if (count < 0) {
+                throw new EOFException();
+            }
+            target.put(transfer, 0, count);
         }
-        target.put(transfer, 0, count);
         lastActivity = System.nanoTime();
     }
 

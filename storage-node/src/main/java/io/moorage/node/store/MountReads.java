@@ -117,7 +117,7 @@ final class MountReads {
             case READ -> {
                 Found file = files.byRef(call.getRead().getFile());
                 MountedFiles.checkRegular(file);
-                read(file.entry(), call.getRead(), StoreLimits.MAX_MOUNT_IO_BYTES);
+                read(file.entry(), call.getRead(), StoreLimits.MAX_MOUNT_READ_BYTES);
                 response.setFile(files.describe(file))
                         .setLength(answer.getEntry().getSize());
             }
