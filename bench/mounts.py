@@ -52,8 +52,8 @@ def fio(work: Work, pattern: str, block: str, jobs: int, *options: str) -> dict[
     return rates
 
 
-def sequential(pattern: str, jobs: int) -> Callable[[Work], float]:
-    return lambda work: fio(work, pattern, "1M", jobs)["bw_bytes"] / MIB
+def sequential(pattern: str, jobs: int, *options: str) -> Callable[[Work], float]:
+    return lambda work: fio(work, pattern, "1M", jobs, *options)["bw_bytes"] / MIB
 
 
 def scattered(pattern: str) -> Callable[[Work], float]:
@@ -96,6 +96,7 @@ ROWS: dict[str, dict[str, Callable[[Work], float]]] = {
     "stream": {
         "write, MiB/s": sequential("write", 1),
         "read, MiB/s": sequential("read", 1),
+        "read again with `O_DIRECT`, MiB/s": sequential("read", 1, "--direct=1"),
     },
     "streams": {
         "write × 4, MiB/s": sequential("write", 4),
@@ -113,7 +114,7 @@ ROWS: dict[str, dict[str, Callable[[Work], float]]] = {
 
 def transfer(store: Moorage, row: str, work: Work) -> float | None:
     """Does a sequential row over S3, with one request for each file."""
-    if not row.endswith("MiB/s"):
+    if not row.startswith(("read", "write")):
         return None
     jobs = 4 if "4" in row else 1
     length, block = work.file_bytes // jobs, bytearray(os.urandom(MIB))
@@ -134,6 +135,12 @@ def transfer(store: Moorage, row: str, work: Work) -> float | None:
     with ThreadPoolExecutor(jobs) as threads:
         list(threads.map(send, range(jobs)))
     return work.file_bytes / MIB / (time.monotonic() - start)
+
+
+def settle() -> None:
+    """Keeps what a row has left to do out of the next one: unsynced writes, and the third copy."""
+    os.sync()
+    time.sleep(0.5)
 
 
 def unmount(path: Path) -> None:
@@ -212,10 +219,11 @@ class Bench:
         for turn in range(options.turns + 1):
             amounts = (options.size, options.files, options.seconds) if turn else (options.size, 1000, 3)
             for group in (group for group in options.rows if turn or group in ("stream", "streams", "small")):
-                for system in options.systems:
+                for system in options.systems[:: 1 if turn % 2 else -1]:
                     work = Work(self.work / f"{system}-mount" / f"turn-{turn}", *amounts)
                     work.directory.mkdir(parents=True, exist_ok=True)
                     for row, run in ROWS[group].items():
+                        settle()
                         figure = transfer(self.moorage, row, work) if system == "s3" else run(work)
                         if figure is not None and turn:
                             print(f"turn {turn}, {system}, {row}: {figure:.1f}", file=sys.stderr)
@@ -247,6 +255,17 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
+def cell(figures: dict[str, list[float]], system: str) -> str:
+    """Returns the median, and in brackets the median of the mount's figure divided by this one in the same turn."""
+    if system not in figures:
+        return ""
+    text = f"{statistics.median(figures[system]):,.1f}"
+    if system == "moorage" or "moorage" not in figures:
+        return text
+    ratio = statistics.median(ours / its for ours, its in zip(figures["moorage"], figures[system], strict=True))
+    return f"{text} ({ratio:.2f})"
+
+
 def compare(options: argparse.Namespace, work: Path) -> None:
     with contextlib.ExitStack() as cleanup:
         bench = Bench(options, work, cleanup)
@@ -258,7 +277,7 @@ def compare(options: argparse.Namespace, work: Path) -> None:
         figures = bench.measure()
         print(f"| | {' | '.join(options.systems)} |\n|---|{'---|' * len(options.systems)}")
         for row, of in figures.items():
-            cells = (f"{statistics.median(of[system]):,.1f}" if system in of else "" for system in options.systems)
+            cells = (cell(of, system) for system in options.systems)
             print(f"| {row} | {' | '.join(cells)} |")
         if "moorage" in options.systems:
             print(f"\nMoorage's daemon had at most {bench.daemon_peak_mib():.0f} MiB resident.")
