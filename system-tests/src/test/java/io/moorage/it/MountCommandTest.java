@@ -6,9 +6,12 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
+import io.moorage.api.users.Users.AccessGrant;
+import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.mount.state.MountCounters;
 import io.moorage.protocol.v1.CloseSessionCall;
 import io.moorage.protocol.v1.MountRequest;
@@ -18,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +29,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ForkJoinPool;
@@ -246,6 +251,21 @@ class MountCommandTest {
 
         assertThat(Files.readString(second.resolve("fenced"))).isEqualTo("safe");
         assertThat(Files.writeString(first.resolve("fenced"), "again")).hasContent("again");
+    }
+
+    @Test
+    void aKeyThatWasRevokedGetsPermissionDenied() throws Exception {
+        List<AccessGrant> grants = List.of(new AccessGrant(VOLUME, "", AccessGrant.Access.READ_WRITE));
+        var key = S3Fixture.users().add("kernel-guest", ClusterRole.NONE, grants, List.of());
+        Path credentials = directory.resolve("guest-credentials");
+        new io.moorage.cli.rest.AccessKey(key.id(), key.secret()).write(credentials);
+        Map<String, String> ofGuest = new HashMap<>(environment);
+        ofGuest.put("MOORAGE_CREDENTIALS", credentials.toString());
+        try (MountProcess guest = new MountProcess(directory.resolve("guest"), ofGuest, VOLUME)) {
+            Path file = Files.createFile(guest.awaitMounted().resolve("of-guest"));
+            S3Fixture.users().delete("kernel-guest");
+            assertThatExceptionOfType(AccessDeniedException.class).isThrownBy(() -> Files.readString(file));
+        }
     }
 
     @Test

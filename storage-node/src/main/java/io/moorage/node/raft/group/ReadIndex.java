@@ -2,11 +2,18 @@ package io.moorage.node.raft.group;
 
 import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.v1.ErrorCode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
@@ -19,6 +26,9 @@ import org.apache.ratis.server.RaftServer;
  * is still in the leader's term, the commit index covers every write acknowledged before: a later leader needs the votes of a
  * majority, each voter enters the later term with its vote, and two majorities overlap. During a membership change both the old and
  * the new members need a majority.
+ *
+ * <p><b>Hedging.</b> A round first asks only as many members as a majority needs. It asks the others if these do not confirm the term
+ * within {@value #HEDGE_MS} ms, and the next round then begins with other members.
  *
  * <p><b>Why not Ratis' own ReadIndex.</b> Ratis 3.3 answers without asking if it has asked at the same commit index before, so a
  * partitioned leader returns stale data ({@code docs/upstream/ratis-read-index-returns-stale-reads.md}).
@@ -34,16 +44,33 @@ final class ReadIndex {
         CompletableFuture<OptionalLong> ask(RaftPeer member);
     }
 
+    private static final long HEDGE_MS = 10;
+
     private final RaftPeerId self;
     private final Supplier<RaftServer.Division> division;
     private final Terms terms;
     private final Executor reads;
+    private final UnaryOperator<CompletableFuture<Void>> hedge;
+    /** Rotates the members that are asked first. */
+    private final AtomicInteger slowRounds = new AtomicInteger();
+
     private boolean inFlight;
     /** The result of the next round; null if nobody waits for it. */
     private CompletableFuture<Long> next;
 
     /** @param reads runs what waits for this, in order */
     ReadIndex(RaftPeerId self, Supplier<RaftServer.Division> division, Terms terms, Executor reads) {
+        this(self, division, terms, reads, answers -> answers.completeOnTimeout(null, HEDGE_MS, TimeUnit.MILLISECONDS));
+    }
+
+    /** @param hedge completes a future when a round should not wait for its first answers any longer */
+    ReadIndex(
+            RaftPeerId self,
+            Supplier<RaftServer.Division> division,
+            Terms terms,
+            Executor reads,
+            UnaryOperator<CompletableFuture<Void>> hedge) {
+        this.hedge = hedge;
         this.self = self;
         this.division = division;
         this.terms = terms;
@@ -121,19 +148,39 @@ final class ReadIndex {
         if (info.getCurrentTerm() == term) {
             majority.add(self);
         }
-        CompletableFuture<?>[] answers = majority.members().stream()
+        List<RaftPeer> others = majority.members().stream()
                 .filter(peer -> !peer.getId().equals(self))
+                .collect(Collectors.toCollection(ArrayList::new));
+        Collections.rotate(others, slowRounds.get());
+        int enough = Math.min(majority.members().size() / 2, others.size());
+        CompletableFuture<Long> result = majority.reached().thenApply(done -> index);
+        CompletableFuture<Void> first = ask(others.subList(0, enough), term, majority);
+        hedge.apply(first.copy())
+                .thenCompose(waited -> {
+                    if (majority.reached().isDone()) {
+                        return majority.reached();
+                    }
+                    slowRounds.incrementAndGet();
+                    return CompletableFuture.allOf(first, ask(others.subList(enough, others.size()), term, majority));
+                })
+                .whenComplete((answered, failure) -> {
+                    if (!majority.reached().isDone()) {
+                        result.completeExceptionally(
+                                unconfirmed("no majority of the members confirmed term " + term + " in time"));
+                    }
+                });
+        return result;
+    }
+
+    /** Counts the members that are in a term. Completes when all have answered, or have not in time. */
+    private CompletableFuture<Void> ask(List<RaftPeer> members, long term, Majority majority) {
+        return CompletableFuture.allOf(members.stream()
                 .map(peer -> terms.ask(peer).thenAccept(answer -> {
                     if (answer.isPresent() && answer.getAsLong() == term) {
                         majority.add(peer.getId());
                     }
                 }))
-                .toArray(CompletableFuture[]::new);
-        CompletableFuture<Long> result = majority.reached().thenApply(done -> index);
-        CompletableFuture.allOf(answers)
-                .thenRun(() -> result.completeExceptionally(
-                        unconfirmed("no majority of the members confirmed term " + term + " in time")));
-        return result;
+                .toArray(CompletableFuture[]::new));
     }
 
     private static CallException unconfirmed(String why) {

@@ -31,6 +31,9 @@ class ReadIndexTest {
     private boolean ready = true;
     private long committed = 100;
 
+    /** Null: a round asks all members at once. */
+    private List<CompletableFuture<Void>> unhedged;
+
     private final ReadIndex readIndex = new ReadIndex(
             RaftPeerId.valueOf("a"),
             this::division,
@@ -40,7 +43,8 @@ class ReadIndexTest {
                         .add(answer);
                 return answer;
             },
-            Runnable::run);
+            Runnable::run,
+            answers -> hedge(answers));
 
     @Test
     void majorityInTheLeadersTermConfirms() {
@@ -131,6 +135,31 @@ class ReadIndexTest {
         assertThat(first).isCompletedExceptionally();
         answer("c", TERM);
         assertThat(second).isCompletedWithValue(100L);
+    }
+
+    @Test
+    void roundAsksTheOtherMembersOnlyIfTheFirstIsSlowAndThenPrefersThem() {
+        unhedged = new ArrayList<>();
+        CompletableFuture<Long> index = readIndex.get();
+        assertThat(asked).hasSize(1);
+        String slow = asked.keySet().iterator().next();
+        String other = slow.equals("b") ? "c" : "b";
+        unhedged.get(0).complete(null);
+        answer(other, TERM);
+        assertThat(index).isCompletedWithValue(100L);
+
+        index = readIndex.get();
+        answer(other, TERM);
+        assertThat(index).isCompletedWithValue(100L);
+        assertThat(asked.get(slow)).hasSize(1);
+    }
+
+    private CompletableFuture<Void> hedge(CompletableFuture<Void> answers) {
+        if (unhedged == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        unhedged.add(answers);
+        return answers;
     }
 
     /** Answers the oldest pending question to a member. */
