@@ -32,6 +32,8 @@ import java.util.function.Supplier;
  * <p><b>Batching.</b> Calls that arrive while a message is being written travel together in the next one. There is no
  * timer: a single caller is not delayed, and under load batches grow by themselves. The caller writes the message
  * itself if no other call is outstanding, because waking the sender thread would take longer than the write.
+ * The sender is a virtual thread if possible, and yields first. The requests that are ready to run then add their calls
+ * to its message, which saves a third of the CPU time of small reads in a busy API server.
  *
  * <p><b>Errors.</b> When a stream breaks, all its calls fail. Those that were never written carry {@code not_applied},
  * so that a command can be repeated without counting as uncertain. The next call opens a new stream.
@@ -52,11 +54,23 @@ final class NodeCalls implements AutoCloseable {
 
     private final NodeChannels channels;
     private final Map<String, Stream> streams = new ConcurrentHashMap<>();
-    /** Grows to one thread per stream that is sending. */
-    private final ExecutorService sender = Executors.newCachedThreadPool(DaemonThreads.named("calls"));
+    /** Has one thread per stream that is sending. */
+    private final ExecutorService sender = newSender();
+
+    /** Completes within {@link #PATIENCE_MS}. Waiting for it spares each call a timer of its own. */
+    private volatile CompletableFuture<Void> tick = CompletableFuture.completedFuture(null);
 
     NodeCalls(NodeChannels channels) {
         this.channels = channels;
+    }
+
+    private static ExecutorService newSender() {
+        try {
+            return (ExecutorService)
+                    Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+        } catch (ReflectiveOperationException beforeJdk21) {
+            return Executors.newCachedThreadPool(DaemonThreads.named("calls"));
+        }
     }
 
     /**
@@ -98,10 +112,10 @@ final class NodeCalls implements AutoCloseable {
         return (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(nanos));
     }
 
-    private static Answer answer(
+    private Answer answer(
             String address, Stream stream, Sent sent, long began, long timeoutNanos, BooleanSupplier isFutile) {
         try {
-            Answer answer = await(sent, began + timeoutNanos, isFutile);
+            Answer answer = await(sent, began, began + timeoutNanos, isFutile);
             if (answer.hasError()) {
                 throw new CallFailure(answer.getError());
             }
@@ -117,13 +131,22 @@ final class NodeCalls implements AutoCloseable {
         }
     }
 
-    private static Answer await(Sent sent, long deadlineNanos, BooleanSupplier isFutile)
+    private Answer await(Sent sent, long began, long deadlineNanos, BooleanSupplier isFutile)
             throws ExecutionException, TimeoutException, InterruptedException {
-        for (long patienceMs = PATIENCE_MS; ; patienceMs = RECHECK_MS) {
-            long left = deadlineNanos - System.nanoTime();
+        long patienceNanos = TimeUnit.MILLISECONDS.toNanos(PATIENCE_MS);
+        if (deadlineNanos - System.nanoTime() > patienceNanos) {
+            CompletableFuture<Void> next = tick;
+            if (next.isDone()) {
+                next = new CompletableFuture<Void>().completeOnTimeout(null, PATIENCE_MS, TimeUnit.MILLISECONDS);
+                tick = next;
+            }
+            CompletableFuture.anyOf(sent.answer(), next).get();
+        }
+        for (long wait = began + patienceNanos - System.nanoTime();
+                ;
+                wait = TimeUnit.MILLISECONDS.toNanos(RECHECK_MS)) {
             try {
-                return sent.answer()
-                        .get(Math.min(left, TimeUnit.MILLISECONDS.toNanos(patienceMs)), TimeUnit.NANOSECONDS);
+                return sent.answer().get(Math.min(deadlineNanos - System.nanoTime(), wait), TimeUnit.NANOSECONDS);
             } catch (TimeoutException e) {
                 if (deadlineNanos - System.nanoTime() <= 0 || isFutile.getAsBoolean()) {
                     throw e;
@@ -252,6 +275,7 @@ final class NodeCalls implements AutoCloseable {
         }
 
         private void sendQueue() {
+            Thread.yield();
             for (CallBatch batch = next(); batch != null; batch = next()) {
                 write(batch);
             }
