@@ -186,6 +186,25 @@ class MountCommandTest {
         }
     }
 
+    /** The change feed reports earlier rounds while the kernel asks for the attributes of a later one. */
+    @Test
+    void aCounterUnderALockLosesNoStep() throws Exception {
+        FileTime time = Files.getLastModifiedTime(Files.writeString(first.resolve("counter"), "1000"));
+        try (FileChannel one = FileChannel.open(first.resolve("counter"), READ, WRITE);
+                FileChannel other = FileChannel.open(second.resolve("counter"), READ, WRITE)) {
+            for (int count = 1000; count < 1100; count++) {
+                FileChannel file = count % 2 == 0 ? one : other;
+                try (FileLock lock = file.lock()) {
+                    assertThat(read(file)).isEqualTo(Integer.toString(count));
+                    write(file.position(0), Integer.toString(count + 1));
+                    if (count % 3 != 0) {
+                        Files.setLastModifiedTime((file == one ? first : second).resolve("counter"), time);
+                    }
+                }
+            }
+        }
+    }
+
     @Test
     void openFilesOutliveDaemonsAndHolders() throws Exception {
         Path many = Files.createDirectory(first.resolve("many"));

@@ -3,6 +3,7 @@ package io.moorage.mount.files;
 import io.moorage.mount.remote.Waiter;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
@@ -10,11 +11,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a daemon knows about a file, and what it has told the kernel. All of it can be asked for again, so none of it is stored. Times are
- * of System.nanoTime(). Thread-safe; it calls nothing while it holds its lock.
+ * of System.nanoTime(). Thread-safe; under its lock it calls only the kernel, which does not wait.
  *
  * <p><b>The page cache.</b> The daemon cannot drop the kernel's pages (see {@code FuseDevice.expireAttributes}). The kernel drops them
  * itself when a file is opened, unless the daemon objects, and when the modification time changes, which it checks before each read. For
- * bytes that change under the same time, a reader is once shown a time that differs by a nanosecond.
+ * bytes that change under the same time, readers are shown a time that is shifted by some nanoseconds, differently for each version.
+ *
+ * <p>The kernel ignores a reply that an expiry has overtaken, and then reads its old pages. So attributes are expired only if the kernel
+ * may have cached them, and readers are shown the shifted time until a second after that.
  *
  * <p><b>Names.</b> The kernel keeps a name for a second, and does not tell by which name it opens a file. So the daemon lets it have only
  * one name for a file at a time, and an open compares that with the file's present key.
@@ -27,6 +31,11 @@ public final class Inode {
     /** How long the kernel may use a name: its timeout, and some time for the reply to arrive. */
     private static final long NAME_LIFETIME_NANOS = TimeUnit.MILLISECONDS.toNanos(1100);
 
+    private static final long OVERTAKING_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Shifts change only the lowest nine bits, which keeps the nanoseconds below a second. */
+    private static final int SHIFTS = 511;
+
     private final long id;
     private @Nullable Stat stat;
     /** The stat was true at some moment after this time. */
@@ -36,6 +45,17 @@ public final class Inode {
     private @Nullable Stat lastShown;
     /** The kernel has no pages from before this version. */
     private long pagesVersion = -1;
+
+    private long shiftedVersion = -1;
+    private int shift;
+    private boolean shiftMayBeUnderWay;
+
+    private boolean kernelMayCache = true;
+    private long expiredAt = System.nanoTime() - OVERTAKING_NANOS;
+
+    /** A stat that was asked for until this time may be wrong. */
+    private long outdatedAt = Long.MIN_VALUE;
+
     /** Changes with the bytes, also with those that are not committed yet. */
     private long generation;
     /** Of the key under which the kernel last found the file, and of the directory's id and the name. */
@@ -98,10 +118,36 @@ public final class Inode {
         Stat shown = withUnsentWrites.apply(lastShown);
         boolean pagesMayBeOld = opens > 0 && pagesVersion != shown.version();
         if (pagesMayBeOld && toReader) {
-            pagesVersion = shown.version();
-            shown = shown.with(shown.modifiedNanos() ^ 1, shown.unlinked());
+            if (shiftedVersion != shown.version()) {
+                shiftedVersion = shown.version();
+                shift = shift % SHIFTS + 1;
+            }
+            if (System.nanoTime() - expiredAt >= OVERTAKING_NANOS) {
+                pagesVersion = shown.version();
+            }
+            shown = shown.with(shown.modifiedNanos() ^ shift, shown.unlinked());
         }
-        return new Shown(shown, !pagesMayBeOld);
+        boolean cacheable = !pagesMayBeOld && askedAt > outdatedAt;
+        kernelMayCache |= cacheable;
+        shiftMayBeUnderWay = toReader ? pagesMayBeOld : shiftMayBeUnderWay;
+        return new Shown(shown, cacheable);
+    }
+
+    /** Notes that the file may have changed until a time. */
+    synchronized void outdate(long time) {
+        outdatedAt = Math.max(outdatedAt, time);
+    }
+
+    /** Returns when the kernel has no cached attributes of the file. */
+    synchronized void expireInKernel(LongConsumer expireAttributes) {
+        if (kernelMayCache) {
+            kernelMayCache = false;
+            expiredAt = System.nanoTime();
+            if (shiftMayBeUnderWay) {
+                pagesVersion = -1;
+            }
+            expireAttributes.accept(id);
+        }
     }
 
     synchronized boolean differsFromShown() {
@@ -116,6 +162,7 @@ public final class Inode {
     synchronized boolean keepPages() {
         boolean current = hasPages();
         pagesVersion = stat().version();
+        shiftMayBeUnderWay &= current;
         return current;
     }
 

@@ -155,8 +155,16 @@ final class Inodes implements Closeable {
 
     /** Makes daemon and kernel ask again for a file. */
     void expire(long id) {
+        long now = System.nanoTime();
         freshness.changed(Freshness.ofFile(id));
-        mount.expireAttributes().accept(id);
+        Pinned open = pinned.get(id);
+        Inode inode = open != null ? open.inode() : cache.inodes.getIfPresent(new MetadataCache.FileKey(token, id));
+        if (inode == null) {
+            mount.expireAttributes().accept(id);
+        } else {
+            inode.outdate(now);
+            inode.expireInKernel(mount.expireAttributes());
+        }
     }
 
     /** Returns the file that last had a name, however long ago. Its id is 0 if the name did not exist. */

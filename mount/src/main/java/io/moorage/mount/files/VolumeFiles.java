@@ -145,7 +145,7 @@ public final class VolumeFiles implements Closeable {
             throw e;
         }
         if (inode.differsFromShown()) {
-            mount.expireAttributes().accept(fileId);
+            inode.expireInKernel(mount.expireAttributes());
         }
         return new Opened(inode, handle.number, inode.keepPages());
     }
