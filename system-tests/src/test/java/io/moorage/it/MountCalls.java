@@ -26,7 +26,7 @@ import java.net.http.HttpResponse;
 import java.util.List;
 
 /** Speaks mount.proto to an API server, as a mount daemon does. Sends each request once. Not thread-safe. */
-final class MountCalls {
+public final class MountCalls {
 
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     record Answer(MountResponse response, byte[] bytes) {}
@@ -37,14 +37,14 @@ final class MountCalls {
     long session;
     long stateVersion;
 
-    MountCalls(URI api, AccessKey user, String volume, String root) {
+    public MountCalls(URI api, AccessKey user, String volume, String root) {
         this.rest = new RestClient(api.toString(), TestUsers.basic(user));
         this.volume = volume;
         this.root = root;
     }
 
     /** Opens a session, and returns the id of the mounted directory. */
-    long open() throws Exception {
+    public long open() throws Exception {
         MountInfo info = ok(MountRequest.newBuilder()
                         .setOpenSession(OpenSessionCall.newBuilder().setTtlMs(600_000)))
                 .getInfo();
@@ -120,11 +120,11 @@ final class MountCalls {
         return ok(creating(directory, name, mode)).getFile().getPosix().getFileId();
     }
 
-    MountedFile write(long file, long offset, byte[] bytes) throws Exception {
+    public MountedFile write(long file, long offset, byte[] bytes) throws Exception {
         return ok(writing(file, offset, bytes.length), bytes).response().getFile();
     }
 
-    byte[] read(long file, long offset, int length) throws Exception {
+    public byte[] read(long file, long offset, int length) throws Exception {
         return read(FileRef.newBuilder().setId(file), offset, length);
     }
 
@@ -140,7 +140,7 @@ final class MountCalls {
         return answer.bytes();
     }
 
-    MountedFile lookup(long directory, String name) throws Exception {
+    public MountedFile lookup(long directory, String name) throws Exception {
         return ok(MountRequest.newBuilder()
                         .setLookup(LookupCall.newBuilder()
                                 .setDirectory(FileRef.newBuilder().setId(directory))

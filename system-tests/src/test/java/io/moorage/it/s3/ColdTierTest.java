@@ -27,6 +27,7 @@ import io.moorage.crds.TierTypes.ColdStore;
 import io.moorage.crds.TierTypes.ColdStoreStatus;
 import io.moorage.crds.TierTypes.Tiering;
 import io.moorage.crds.VolumeSpecBuilder;
+import io.moorage.it.MountCalls;
 import io.moorage.it.S3Fixture;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.assignment.StoreLocations;
@@ -67,6 +68,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -470,6 +472,43 @@ class ColdTierTest {
         setTiering(null);
         passUntil(() -> objects().isEmpty());
         assertThat(get("twin").body()).isEqualTo(text);
+        assertThat(VolumeCheck.run(operator, volume.volume(), false)
+                        .references()
+                        .getFaultsList())
+                .isEmpty();
+    }
+
+    @Test
+    void aMountWritesIntoAColdFileUntilItsExtentsAreInPages() throws Exception {
+        byte[] content = put("a", 4 * SIZE, "GLACIER_IR");
+        passUntil(() -> coldBytes("a") == content.length);
+        HttpRequest change = S3Fixture.apiRequest("/storage/volumes/" + name)
+                .header("Content-Type", "application/json")
+                .method("PATCH", HttpRequest.BodyPublishers.ofString("{\"mountable\":true}"))
+                .build();
+        assertThat(http.send(change, HttpResponse.BodyHandlers.ofString()).statusCode())
+                .isEqualTo(200);
+        MountCalls mount = new MountCalls(S3Fixture.api(), S3Fixture.alice(), name, "");
+        long root = await().atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(AssertionError.class)
+                .until(mount::open, id -> id != 0);
+        long file = mount.lookup(root, "a").getPosix().getFileId();
+        Random random = new Random(2);
+        for (int i = 0; i < 70; i++) {
+            byte[] part = new byte[1000];
+            random.nextBytes(part);
+            int at = random.nextInt(content.length - part.length);
+            mount.write(file, at, part);
+            System.arraycopy(part, 0, content, at, part.length);
+        }
+        assertThat(coldBytes("a")).isPositive().isLessThan(content.length);
+        pass();
+        pass();
+        assertThat(mount.read(file, 0, content.length)).isEqualTo(content);
+
+        setTiering(null);
+        passUntil(() -> coldBytes("a") == 0 && objects().isEmpty());
+        assertThat(read(volume, "a", CallOptions.DEFAULT)).isEqualTo(content);
         assertThat(VolumeCheck.run(operator, volume.volume(), false)
                         .references()
                         .getFaultsList())
