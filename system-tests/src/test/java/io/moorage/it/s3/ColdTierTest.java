@@ -68,7 +68,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -482,12 +481,7 @@ class ColdTierTest {
     void aMountWritesIntoAColdFileUntilItsExtentsAreInPages() throws Exception {
         byte[] content = put("a", 4 * SIZE, "GLACIER_IR");
         passUntil(() -> coldBytes("a") == content.length);
-        HttpRequest change = S3Fixture.apiRequest("/storage/volumes/" + name)
-                .header("Content-Type", "application/json")
-                .method("PATCH", HttpRequest.BodyPublishers.ofString("{\"mountable\":true}"))
-                .build();
-        assertThat(http.send(change, HttpResponse.BodyHandlers.ofString()).statusCode())
-                .isEqualTo(200);
+        TestControlPlane.changeSettings(operator, name, spec -> spec.setMountable(true));
         MountCalls mount = new MountCalls(S3Fixture.api(), S3Fixture.alice(), name, "");
         long root = await().atMost(PATIENCE)
                 .ignoreExceptionsInstanceOf(AssertionError.class)
