@@ -22,6 +22,9 @@ public final class StoreLimits {
     /** The first store format that has mountable volumes. */
     public static final int TREE_FORMAT = 11;
 
+    /** The first store format in which a mount notices that a file was replaced, and metadata goes with the bytes that it describes. */
+    public static final int REPLACEMENT_FORMAT = 12;
+
     /** Fits a bucket name and an S3 key of 1024 bytes, and the longer keys of uploads under way. */
     public static final int MAX_KEY_BYTES = 1280;
 
