@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.common.collect.Range;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.moorage.backup.repository.Repository;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.PosixMetadata;
 import io.moorage.protocol.v1.Digest;
@@ -234,6 +235,26 @@ record TreeNode(
         return (entry.hasPosix() ? described.setPosix(FileModes.portable(entry.getPosix())) : described).build();
     }
 
+    /** Whether a node that was read has all that the other methods need. */
+    @JsonIgnore
+    boolean isWellFormed() {
+        boolean hasFields = name != null
+                && type != null
+                && (!isDirectory() || Repository.isId(subtree))
+                && (content == null || content.stream().allMatch(Repository::isId))
+                && (!Boolean.TRUE.equals(hasBlobDigest) || content != null && !content.isEmpty())
+                && (attributes == null
+                        || attributes.stream()
+                                .allMatch(each -> each != null
+                                        && each.name() != null
+                                        && (each.value() != null || !each.name().equals(ENTRY))));
+        try {
+            return hasFields && entry() != null;
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+
     /** Returns the target of a symbolic link, which is the content of its entry; empty for other nodes. */
     Optional<ByteString> target() {
         return type.equals(LINK) && linkTarget != null
@@ -282,9 +303,10 @@ record TreeNode(
 
     /** Whether this is the same state of a file. The time tells apart equal versions of a group that was recovered or created anew. */
     boolean hasVersionOf(Entry entry) {
+        // Only nodes of Moorage have versions, and it writes the time in this form.
         return BigInteger.valueOf(entry.getVersion()).equals(inode)
                 && size == entry.getSize()
-                && Instant.parse(ctime).toEpochMilli() == entry.getModifiedAtMs();
+                && ctime(entry).toString().equals(ctime);
     }
 
     TreeNode withName(String other, String part) {

@@ -71,10 +71,22 @@ final class TreeReader {
         return empty;
     }
 
+    /** @throws RepositoryException if the blob is missing, damaged, or no tree */
     static List<TreeNode> nodes(Repository repository, String tree) throws IOException {
+        byte[] blob = repository.load(tree);
+        String refusal = "blob " + tree + " is no valid list of a directory; run `restic check`";
+        Tree parsed;
+        try {
+            parsed = JSON.readValue(blob, Tree.class);
+        } catch (IOException e) {
+            throw new RepositoryException(refusal, e);
+        }
         // Go writes an empty list as null.
-        return Objects.requireNonNullElse(
-                JSON.readValue(repository.load(tree), Tree.class).nodes(), List.of());
+        List<TreeNode> nodes = parsed == null ? null : Objects.requireNonNullElse(parsed.nodes(), List.of());
+        if (nodes == null || !nodes.stream().allMatch(node -> node != null && node.isWellFormed())) {
+            throw new RepositoryException(refusal);
+        }
+        return nodes;
     }
 
     private List<TreeNode> readableNodes(String directory, String tree) throws IOException {

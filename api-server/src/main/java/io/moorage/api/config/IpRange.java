@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 public record IpRange(InetAddress address, int prefixBits) {
     private static final Pattern V4 =
             Pattern.compile("(?:(?:25[0-5]|2[0-4]\\d|1?\\d?\\d)\\.){3}(?:25[0-5]|2[0-4]\\d|1?\\d?\\d)");
-    private static final Pattern V6 = Pattern.compile("[0-9a-fA-F:.]*:[0-9a-fA-F:.]*");
+    private static final Pattern V6 = Pattern.compile("[0-9a-fA-F]*:[0-9a-fA-F:.]*");
 
     /** Parses "10.0.0.0/8", "fd00::/8" or a single address. Returns empty for anything else, host names included. */
     public static Optional<IpRange> parse(String text) {

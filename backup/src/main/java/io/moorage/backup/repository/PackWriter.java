@@ -1,5 +1,6 @@
 package io.moorage.backup.repository;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.github.luben.zstd.Zstd;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,9 +25,26 @@ final class PackWriter {
     static final int MAX_UPLOADS = 4;
 
     /** The blobs of a pack, as an index file lists them. */
-    record IndexedPack(String id, List<PackedBlob> blobs) {}
+    record IndexedPack(String id, List<PackedBlob> blobs) {
+        @JsonIgnore
+        boolean isWellFormed() {
+            return Repository.isId(id)
+                    && blobs != null
+                    && blobs.stream().allMatch(blob -> blob != null && blob.isWellFormed());
+        }
+    }
 
-    record IndexFile(List<IndexedPack> packs) {}
+    record IndexFile(List<IndexedPack> packs) {
+        IndexFile {
+            // Go writes an empty list as null.
+            packs = packs == null ? List.of() : packs;
+        }
+
+        @JsonIgnore
+        boolean isWellFormed() {
+            return packs.stream().allMatch(pack -> pack != null && pack.isWellFormed());
+        }
+    }
 
     private final Repository repository;
     private final RepositoryFiles files;

@@ -1,5 +1,6 @@
 package io.moorage.backup.repository;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
@@ -19,4 +20,10 @@ record PackedBlob(
         int length,
 
         @JsonProperty("uncompressed_length") @JsonInclude(JsonInclude.Include.NON_DEFAULT)
-        int rawLength) {}
+        int rawLength) {
+
+    @JsonIgnore
+    boolean isWellFormed() {
+        return Repository.isId(id) && type != null && offset >= 0 && length >= 0 && rawLength >= 0;
+    }
+}

@@ -1,14 +1,18 @@
 package io.moorage.backup.repository;
 
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdException;
+import com.github.luben.zstd.ZstdInputStream;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.moorage.backup.repository.PackWriter.IndexFile;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.objectstore.Target;
 import io.moorage.objectstore.TargetLocation;
+import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -45,6 +49,9 @@ public final class Repository implements Closeable {
 
     private static final int WINDOW_BYTES = 1 << 20;
     private static final int CACHED_WINDOWS = 8;
+
+    /** Up to this length, memory for a blob is taken on the word of the index. Restic's pieces of files are no longer. */
+    private static final int TRUSTED_RAW_BYTES = 8 << 20;
 
     /** What a repository is opened for, which decides how it is locked. */
     public enum Access {
@@ -132,11 +139,12 @@ public final class Repository implements Closeable {
         for (String name : target.list("snapshots")) {
             String path = "snapshots/" + name;
             files.read(path, StoredBackup.class)
+                    .filter(StoredBackup::isWellFormed)
                     .ifPresentOrElse(backup -> backups.add(backup.withId(name)), () -> damagedFiles.add(path));
         }
         for (String name : target.list("index")) {
             String path = "index/" + name;
-            Optional<IndexFile> content = files.read(path, IndexFile.class);
+            Optional<IndexFile> content = files.read(path, IndexFile.class).filter(IndexFile::isWellFormed);
             content.ifPresent(file -> file.packs().forEach(pack -> index.put(pack.id(), pack.blobs())));
             (content.isPresent() ? indexFiles : damagedFiles).add(path);
         }
@@ -151,6 +159,11 @@ public final class Repository implements Closeable {
                                 + (damagedFiles.size() == 1 ? "" : " (and " + (damagedFiles.size() - 1) + " more)")
                                 + " in " + target
                                 + " is damaged; delete damaged files in snapshots/, and run 'restic repair index' for those in index/");
+    }
+
+    /** Whether a text, which may be null, can name a blob or a pack. */
+    public static boolean isId(String text) {
+        return text != null && Target.FILE_NAME.matcher(text).matches();
     }
 
     /** Stores a blob, unless there is an equal one. @return its id */
@@ -193,12 +206,26 @@ public final class Repository implements Closeable {
         Optional<byte[]> stored = files.key().decrypt(read(location), 0, -1);
         byte[] content = stored.isEmpty() || location.rawLength() == 0
                 ? stored.orElse(null)
-                : Zstd.decompress(stored.get(), location.rawLength());
+                : decompress(stored.get(), location.rawLength());
         if (content == null || !RepositoryFiles.sha256(content, content.length).equals(blob)) {
             throw new RepositoryException(
                     "blob " + blob + " in " + Pack.path(location.pack()) + " of " + target + " is damaged");
         }
         return content;
+    }
+
+    /** Returns null if the bytes are damaged. */
+    private static byte[] decompress(byte[] stored, int rawLength) {
+        try {
+            if (rawLength <= TRUSTED_RAW_BYTES) {
+                return Zstd.decompress(stored, rawLength);
+            }
+            try (InputStream in = new ZstdInputStream(new ByteArrayInputStream(stored))) {
+                return in.readNBytes(rawLength);
+            }
+        } catch (IOException | ZstdException e) {
+            return null;
+        }
     }
 
     private byte[] read(BlobIndex.Location location) throws IOException {

@@ -58,16 +58,28 @@ record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
         // A key that could not be withdrawn (see createKey) has the same password, but does not decrypt the config.
         Optional<byte[]> config = target.read(CONFIG);
         Optional<RepositoryKey> fallback = Optional.empty();
+        RepositoryException damage = null;
         for (String name : names) {
             Optional<byte[]> file = target.read("keys/" + name);
-            Optional<RepositoryKey> key =
-                    file.isEmpty() ? Optional.empty() : RepositoryKey.fromFile(file.get(), password);
+            Optional<RepositoryKey> key;
+            try {
+                key = file.isEmpty() ? Optional.empty() : RepositoryKey.fromFile(file.get(), password);
+            } catch (IOException e) {
+                // Another key may open the repository.
+                damage = new RepositoryException(
+                        "keys/" + name + " in " + target + " is damaged; put it back from a copy: " + e.getMessage(),
+                        e);
+                continue;
+            }
             if (key.isPresent()
                     && (config.isEmpty()
                             || key.get().decrypt(config.get(), 0, -1).isPresent())) {
                 return new RepositoryFiles(target, key.get()).withVersionOf(config);
             }
             fallback = fallback.isPresent() ? fallback : key;
+        }
+        if (fallback.isEmpty() && damage != null) {
+            throw damage;
         }
         // The config is damaged, or the password is wrong.
         return new RepositoryFiles(
@@ -78,7 +90,7 @@ record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
     }
 
     private RepositoryFiles withVersionOf(Optional<byte[]> config) throws IOException {
-        Optional<JsonNode> settings = decode(config, JsonNode.class);
+        Optional<JsonNode> settings = decode(CONFIG, config, JsonNode.class);
         if (settings.isEmpty()) {
             return this;
         }
@@ -140,10 +152,10 @@ record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
 
     /** Reads a JSON file; empty if it is missing or damaged. */
     <T> Optional<T> read(String name, Class<T> type) throws IOException {
-        return decode(target.read(name), type);
+        return decode(name, target.read(name), type);
     }
 
-    private <T> Optional<T> decode(Optional<byte[]> stored, Class<T> type) throws IOException {
+    private <T> Optional<T> decode(String name, Optional<byte[]> stored, Class<T> type) throws IOException {
         Optional<byte[]> decrypted = stored.flatMap(file -> key.decrypt(file, 0, -1));
         if (decrypted.isEmpty()) {
             return Optional.empty();
@@ -152,7 +164,10 @@ record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
         try (InputStream json = content.length > 0 && content[0] == COMPRESSED
                 ? new ZstdInputStream(new ByteArrayInputStream(content, 1, content.length - 1))
                 : new ByteArrayInputStream(content)) {
-            return Optional.of(JSON.readValue(json, type));
+            return Optional.ofNullable(JSON.readValue(json, type));
+        } catch (IOException e) {
+            throw new RepositoryException(
+                    name + " in " + target + " is not in restic's format; run `restic check`: " + e.getMessage(), e);
         }
     }
 

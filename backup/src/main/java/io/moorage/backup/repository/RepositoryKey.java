@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import io.moorage.protocol.BulkCrypto;
 import java.io.IOException;
@@ -61,7 +62,7 @@ final class RepositoryKey {
     private final Cipher nonces;
 
     /** @param bytes 32 for encryption, 16 for the nonce of the authentication, 16 for the authentication */
-    private RepositoryKey(byte[] bytes) {
+    RepositoryKey(byte[] bytes) {
         this.encryption = new SecretKeySpec(bytes, 0, 32, "AES");
         this.nonceKey = new SecretKeySpec(bytes, 32, HALF, "AES");
         this.authentication = Arrays.copyOfRange(bytes, 48, BYTES);
@@ -105,25 +106,51 @@ final class RepositoryKey {
         return file.toString().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Reads the master key from its file; empty if that was stored with another password. */
+    /**
+     * Reads the master key from its file; empty if that was stored with another password.
+     *
+     * @throws IOException if the file is no key file
+     */
     static Optional<RepositoryKey> fromFile(byte[] file, String password) throws IOException {
         JsonNode json = JSON.readTree(file);
-        RepositoryKey derived = derive(
-                password,
-                json.path("salt").binaryValue(),
-                json.path("N").asInt(),
-                json.path("r").asInt(),
-                json.path("p").asInt());
-        Optional<byte[]> master = derived.decrypt(json.path("data").binaryValue(), 0, -1);
+        int n = json.path("N").asInt();
+        int r = json.path("r").asInt();
+        int p = json.path("p").asInt();
+        if (!isAffordable(n, r, p)) {
+            throw new IOException(
+                    "scrypt's parameters N=" + n + ", r=" + r + ", p=" + p + " are invalid or too costly");
+        }
+        RepositoryKey derived = derive(password, binary(json, "/salt"), n, r, p);
+        Optional<byte[]> master = derived.decrypt(binary(json, "/data"), 0, -1);
         if (master.isEmpty()) {
             return Optional.empty();
         }
         JsonNode key = JSON.readTree(master.get());
-        byte[] bytes = new byte[BYTES];
-        System.arraycopy(key.path("encrypt").binaryValue(), 0, bytes, 0, 32);
-        System.arraycopy(key.at("/mac/k").binaryValue(), 0, bytes, 32, HALF);
-        System.arraycopy(key.at("/mac/r").binaryValue(), 0, bytes, 48, HALF);
+        byte[] bytes = Bytes.concat(binary(key, "/encrypt"), binary(key, "/mac/k"), binary(key, "/mac/r"));
+        if (bytes.length != BYTES) {
+            throw new IOException("the master key has " + bytes.length + " bytes instead of " + BYTES);
+        }
         return Optional.of(new RepositoryKey(bytes));
+    }
+
+    private static byte[] binary(JsonNode json, String pointer) throws IOException {
+        if (!json.at(pointer).isTextual()) {
+            throw new IOException("the field " + pointer + " is missing");
+        }
+        return json.at(pointer).binaryValue();
+    }
+
+    /** Whether scrypt is defined for these parameters, and takes at most 256 MiB and about a minute. Restic chooses 60 MB and half a second. */
+    static boolean isAffordable(int n, int r, int p) {
+        return n > 1
+                && Integer.bitCount(n) == 1
+                && r > 0
+                && r <= 64
+                && p > 0
+                && p <= 1024
+                && (r > 1 || n < 1 << 16)
+                && 128L * n * r <= 256 << 20
+                && (long) n * r * p <= 1 << 26;
     }
 
     private static RepositoryKey derive(String password, byte[] salt, int n, int r, int p) {

@@ -29,6 +29,11 @@ final class RepositoryLock implements AutoCloseable {
     private static final String DIRECTORY = "locks";
 
     private record LockFile(String time, boolean exclusive, String hostname, String username, long pid) {
+        LockFile {
+            // Makes a file without a valid time unreadable, instead of a lock that never or always holds.
+            OffsetDateTime.parse(time);
+        }
+
         static LockFile of(Instant time, boolean exclusive) {
             return new LockFile(
                     time.toString(),

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.common.primitives.Longs;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.Comparator;
@@ -45,6 +46,15 @@ public record StoredBackup(
 
     StoredBackup withId(String stored) {
         return new StoredBackup(stored, time, tree, paths, hostname, username, tags, program);
+    }
+
+    @JsonIgnore
+    boolean isWellFormed() {
+        try {
+            return Repository.isId(tree) && time != null && at() != null;
+        } catch (DateTimeException e) {
+            return false;
+        }
     }
 
     /** The time, which {@code restic} writes with a zone. */

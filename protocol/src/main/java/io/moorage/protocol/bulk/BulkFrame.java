@@ -76,7 +76,11 @@ record BulkFrame(BulkFrameType type, int call, ByteString fields, ByteBuf data) 
     /** @param trailers receives those of the frame */
     Status toStatus(Metadata trailers) throws IOException {
         BulkStatus status = BulkStatus.parseFrom(fields);
-        status.getBinaryTrailersMap().forEach((name, value) -> trailers.put(binaryKey(name), value.toByteArray()));
+        try {
+            status.getBinaryTrailersMap().forEach((name, value) -> trailers.put(binaryKey(name), value.toByteArray()));
+        } catch (IllegalArgumentException e) {
+            throw new ProtocolException("a status has a trailer with an invalid name: " + e.getMessage());
+        }
         return Status.fromCodeValue(status.getCode())
                 .withDescription(status.hasDescription() ? status.getDescription() : null);
     }
