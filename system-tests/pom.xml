@@ -42,9 +42,17 @@
       <artifactId>netty-nio-client</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <!-- For bench/fuzz.sh. No test loads it. -->
+      <groupId>com.code-intelligence</groupId>
+      <artifactId>jazzer</artifactId>
+      <version>${jazzer.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <properties>
+    <jazzer.version>0.30.0</jazzer.version>
     <!-- These need Playwright, which is 200 MB. Only the profile "journeys" downloads it. -->
     <test.uncompiled>**/journeys/**</test.uncompiled>
   </properties>
@@ -59,6 +67,23 @@
             <testExclude>${test.uncompiled}</testExclude>
           </testExcludes>
         </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- bench/fuzz.sh reads it. -->
+            <id>test-classpath</id>
+            <phase>process-test-classes</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <outputFile>${project.build.directory}/test.classpath</outputFile>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>
