@@ -1,5 +1,6 @@
 package io.moorage.protocol.tls;
 
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
@@ -8,18 +9,32 @@ import io.moorage.protocol.DaemonThreads;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Serves /metrics for Prometheus over HTTPS, to clients with a certificate of the role METRICS or OPERATOR. */
+/**
+ * Serves /metrics for Prometheus over HTTPS. Processes of a cluster admit clients with a certificate of the role METRICS or OPERATOR.
+ * Those that belong to no cluster have a {@link Gate} instead.
+ */
 @NullMarked
 public final class MetricsServer implements AutoCloseable {
     private static final int BACKLOG = 16;
+
+    /** Decides whether a request gets the metrics. */
+    public interface Gate {
+        /** Returns empty to admit the request. May set headers of the response. */
+        Optional<Refusal> check(HttpExchange request);
+    }
+
+    /** The HTTP status and the text for a caller that is not admitted. */
+    public record Refusal(int status, String reason) {}
 
     private final HttpServer server;
     private final ExecutorService executor = Executors.newFixedThreadPool(2, DaemonThreads.named("metrics"));
@@ -32,11 +47,26 @@ public final class MetricsServer implements AutoCloseable {
      */
     public MetricsServer(InetSocketAddress address, @Nullable TlsIdentity identity, Supplier<String> metrics)
             throws IOException {
-        server = identity == null ? HttpServer.create(address, BACKLOG) : httpsServer(address, identity);
+        this(
+                identity == null ? HttpServer.create(address, BACKLOG) : httpsServer(address, identity),
+                request -> Optional.empty(),
+                metrics);
+    }
+
+    /** Starts a server that asks for no certificates of clients. */
+    public MetricsServer(InetSocketAddress address, SSLContext tls, Gate gate, Supplier<String> metrics)
+            throws IOException {
+        this(httpsServer(address, new HttpsConfigurator(tls)), gate, metrics);
+    }
+
+    private MetricsServer(HttpServer server, Gate gate, Supplier<String> metrics) {
+        this.server = server;
         server.createContext("/metrics", exchange -> {
-            byte[] body = metrics.get().getBytes(StandardCharsets.UTF_8);
+            Optional<Refusal> refusal = gate.check(exchange);
+            byte[] body =
+                    refusal.map(why -> why.reason() + "\n").orElseGet(metrics).getBytes(StandardCharsets.UTF_8);
             exchange.getResponseHeaders().set("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
-            exchange.sendResponseHeaders(200, body.length);
+            exchange.sendResponseHeaders(refusal.map(Refusal::status).orElse(200), body.length);
             exchange.getResponseBody().write(body);
             exchange.close();
         });
@@ -53,9 +83,8 @@ public final class MetricsServer implements AutoCloseable {
     }
 
     private static HttpServer httpsServer(InetSocketAddress address, TlsIdentity identity) throws IOException {
-        HttpsServer server = HttpsServer.create(address, BACKLOG);
-        server.setHttpsConfigurator(
-                new HttpsConfigurator(identity.serverContext(Set.of(PeerRole.METRICS, PeerRole.OPERATOR))) {
+        return httpsServer(
+                address, new HttpsConfigurator(identity.serverContext(Set.of(PeerRole.METRICS, PeerRole.OPERATOR))) {
                     @Override
                     public void configure(HttpsParameters connection) {
                         SSLParameters parameters = getSSLContext().getDefaultSSLParameters();
@@ -64,6 +93,11 @@ public final class MetricsServer implements AutoCloseable {
                         connection.setSSLParameters(parameters);
                     }
                 });
+    }
+
+    private static HttpServer httpsServer(InetSocketAddress address, HttpsConfigurator tls) throws IOException {
+        HttpsServer server = HttpsServer.create(address, BACKLOG);
+        server.setHttpsConfigurator(tls);
         return server;
     }
 
