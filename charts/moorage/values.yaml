@@ -1,4 +1,5 @@
 # values.schema.json describes every value. Helm rejects unknown ones.
+# Names, tags and labels may be whole numbers, true or false. In a file, quote text that YAML would change: "1.0", "1.10", "007", "yes".
 
 nameOverride: ""
 fullnameOverride: ""
@@ -61,7 +62,7 @@ workloadIdentity:
   grants: []
 
 rbac:
-  # If false, an administrator has to create the roles, the admission policy and their bindings that
+  # If false, an administrator has to create the roles, the admission policies and their bindings that
   # `helm template --set rbac.create=true` shows.
   create: true
 
@@ -70,12 +71,17 @@ definitions:
   # kubectl apply --server-side --force-conflicts --kustomize charts/moorage/crds
   apply: true
 
+priorityQuota:
+  # If true, and pods of the release have the priority class system-node-critical or system-cluster-critical, a ResourceQuota allows
+  # them in its namespace. GKE refuses them without one.
+  create: true
+
 podDisruptionBudget:
   enabled: true
   maxUnavailable: 1
 
 # The operator serves metrics on port 9091 of its Service, by HTTPS, for Kubernetes tokens that may get the nonResourceURL
-# /metrics. serviceMonitor and prometheusRule need the Prometheus operator.
+# /metrics. So does each mount daemon. serviceMonitor and prometheusRule need the Prometheus operator.
 serviceMonitor:
   enabled: false
   interval: 30s
@@ -149,6 +155,8 @@ csi:
       limits: {memory: 256Mi}
   # Serves all mounts of a machine.
   daemon:
+    # SELinux type that may write below the kubelet's directory. If empty: that of ordinary containers. Machines without SELinux ignore it.
+    seLinuxType: spc_t
     resources:
       requests: {cpu: 100m, memory: 256Mi}
       limits: {memory: 640Mi}

@@ -2,20 +2,31 @@
 {{- default .Chart.Name .Values.nameOverride | trunc 40 | trimSuffix "-" -}}
 {{- end -}}
 
-{{/* Name of all objects in the release, short enough for suffixes. */}}
+{{/* Name of all objects in the release, short enough for suffixes. A release's name may have dots, which a Service's may not. */}}
 {{- define "moorage.fullname" -}}
+{{- $name := .Release.Name -}}
 {{- if .Values.fullnameOverride -}}
-{{- .Values.fullnameOverride | trunc 40 | trimSuffix "-" -}}
-{{- else if contains (include "moorage.name" .) .Release.Name -}}
-{{- .Release.Name | trunc 40 | trimSuffix "-" -}}
-{{- else -}}
-{{- printf "%s-%s" .Release.Name (include "moorage.name" .) | trunc 40 | trimSuffix "-" -}}
+{{- $name = .Values.fullnameOverride -}}
+{{- else if not (contains (include "moorage.name" .) $name) -}}
+{{- $name = printf "%s-%s" $name (include "moorage.name" .) -}}
 {{- end -}}
+{{- $name | replace "." "-" | trunc 40 | trimAll "-" -}}
+{{- end -}}
+
+{{/* Name of the objects that have no namespace. Not shortened: that would give two of them the same name. */}}
+{{- define "moorage.globalName" -}}
+{{- printf "%s-%s" .Release.Namespace (include "moorage.fullname" .) -}}
+{{- end -}}
+
+{{/* Name of the operator's Service, which must begin with a letter. */}}
+{{- define "moorage.service" -}}
+{{- $name := include "moorage.fullname" . -}}
+{{- if regexMatch "^[0-9]" $name }}moorage-{{ end }}{{ $name -}}
 {{- end -}}
 
 {{- define "moorage.selector" -}}
-app.kubernetes.io/name: {{ include "moorage.name" . }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/name: {{ include "moorage.name" . | quote }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: operator
 {{- end -}}
 
@@ -28,8 +39,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 
 {{/* Labels of the hooks' pods. Their component differs, so that the operator's Service and PodDisruptionBudget do not select them. */}}
 {{- define "moorage.hookLabels" -}}
-app.kubernetes.io/name: {{ include "moorage.name" . }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/name: {{ include "moorage.name" . | quote }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: {{ .component }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
@@ -82,7 +93,7 @@ volumeMounts:
 {{- with .Values.imagePullSecrets -}}
 imagePullSecrets:
   {{- range . }}
-  - name: {{ . }}
+  - name: {{ . | quote }}
   {{- end }}
 {{- end -}}
 {{- end -}}

@@ -1,11 +1,12 @@
+{{- include "moorage.restoreText" . -}}
 {{- if .Values.rbac.create }}
-{{- $name := printf "%s-%s" .Release.Namespace (include "moorage.fullname" .) | trunc 63 | trimSuffix "-" }}
+{{- $name := include "moorage.globalName" . }}
 # API servers may patch their own StorageCluster to scale it and to drain nodes. RBAC cannot restrict this to fields. Without this
 # policy, an attacker who controls an API server could set spec.image, and so run any program on the storage nodes.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
 spec:
@@ -102,11 +103,11 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: {{ . }}
+  name: {{ . | quote }}
   labels:
     {{- include "moorage.labels" $ | nindent 4 }}
 spec:
-  policyName: {{ . }}
+  policyName: {{ . | quote }}
   validationActions: [Deny]
   {{- with include "moorage.watchNamespaces" $ | fromJsonArray }}
   matchResources:

@@ -1,9 +1,10 @@
+{{- include "moorage.restoreText" . -}}
 {{- if .Values.dashboard.enabled }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "moorage.fullname" . }}-dashboard
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
     {{- with .Values.dashboard.labels }}

@@ -1,13 +1,14 @@
+{{- include "moorage.restoreText" . -}}
 {{- if .Values.definitions.apply }}
 {{- $name := printf "%s-definitions" (include "moorage.fullname" .) }}
-{{- $global := printf "%s-%s" .Release.Namespace $name | trunc 63 | trimSuffix "-" }}
+{{- $global := printf "%s-definitions" (include "moorage.globalName" .) }}
 {{- $labels := include "moorage.hookLabels" (merge (dict "component" "definitions") .) }}
 # The permission to change custom resource definitions exists only while this Job runs: the operator does not have it.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ $name | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- $labels | nindent 4 }}
   annotations:
@@ -19,7 +20,7 @@ automountServiceAccountToken: false
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ $global }}
+  name: {{ $global | quote }}
   labels:
     {{- $labels | nindent 4 }}
   annotations:
@@ -37,7 +38,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ $global }}
+  name: {{ $global | quote }}
   labels:
     {{- $labels | nindent 4 }}
   annotations:
@@ -47,17 +48,17 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ $global }}
+  name: {{ $global | quote }}
 subjects:
   - kind: ServiceAccount
-    name: {{ $name }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ $name | quote }}
+    namespace: {{ .Release.Namespace | quote }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ $name | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- $labels | nindent 4 }}
   annotations:
@@ -74,7 +75,7 @@ spec:
         {{- $labels | nindent 8 }}
     spec:
       restartPolicy: Never
-      serviceAccountName: {{ $name }}
+      serviceAccountName: {{ $name | quote }}
       automountServiceAccountToken: true
       enableServiceLinks: false
       securityContext:

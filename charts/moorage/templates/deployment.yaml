@@ -1,8 +1,9 @@
+{{- include "moorage.restoreText" . -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ include "moorage.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "moorage.fullname" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
 spec:
@@ -28,7 +29,7 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      serviceAccountName: {{ include "moorage.serviceAccount" . }}
+      serviceAccountName: {{ include "moorage.serviceAccount" . | quote }}
       automountServiceAccountToken: true
       # Service links would add variables MOORAGE_*, which the program reads as configuration.
       enableServiceLinks: false
@@ -38,7 +39,7 @@ spec:
       {{- . | nindent 6 }}
       {{- end }}
       {{- with .Values.operator.priorityClassName }}
-      priorityClassName: {{ . }}
+      priorityClassName: {{ . | quote }}
       {{- end }}
       terminationGracePeriodSeconds: {{ .Values.operator.terminationGracePeriodSeconds }}
       containers:
@@ -52,7 +53,7 @@ spec:
                 fieldRef:
                   fieldPath: metadata.namespace
             - name: LEASE_NAME
-              value: {{ include "moorage.fullname" . }}
+              value: {{ include "moorage.fullname" . | quote }}
             - name: WATCH_NAMESPACES
               value: {{ include "moorage.watchNamespaces" . | fromJsonArray | join "," | quote }}
             - name: MOORAGE_IMAGE

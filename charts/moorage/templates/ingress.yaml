@@ -1,21 +1,22 @@
+{{- include "moorage.restoreText" . -}}
 {{- if .Values.ingress.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  name: {{ include "moorage.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "moorage.fullname" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
   annotations:
     {{- merge (dict) .Values.ingress.annotations (dict "nginx.ingress.kubernetes.io/backend-protocol" "HTTPS") | toYaml | nindent 4 }}
 spec:
   {{- with .Values.ingress.className }}
-  ingressClassName: {{ . }}
+  ingressClassName: {{ . | quote }}
   {{- end }}
   tls:
     - hosts: [{{ .Values.ingress.host | quote }}]
       {{- with .Values.ingress.tlsSecret }}
-      secretName: {{ . }}
+      secretName: {{ . | quote }}
       {{- end }}
   rules:
     - host: {{ .Values.ingress.host | quote }}

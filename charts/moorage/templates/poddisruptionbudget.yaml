@@ -1,9 +1,10 @@
+{{- include "moorage.restoreText" . -}}
 {{- if .Values.podDisruptionBudget.enabled }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "moorage.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "moorage.fullname" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
 spec:

@@ -1,12 +1,13 @@
+{{- include "moorage.restoreText" . -}}
 {{- if .Values.prometheusRule.enabled }}
 {{- $name := include "moorage.fullname" . }}
-{{- $operator := printf `up{job="%s", namespace="%s"}` $name .Release.Namespace }}
+{{- $operator := printf `up{job="%s", namespace="%s"}` (include "moorage.service" .) .Release.Namespace }}
 {{- $hours := printf "< %v * 3600" .Values.prometheusRule.diskFullWithinHours }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ $name | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
     {{- with .Values.prometheusRule.labels }}

@@ -1,9 +1,10 @@
+{{- include "moorage.restoreText" . -}}
 {{- if .Values.rbac.create }}
 {{- $name := include "moorage.fullname" . }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ printf "%s-%s" .Release.Namespace $name | trunc 63 | trimSuffix "-" }}
+  name: {{ include "moorage.globalName" . | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
 rules:
@@ -15,24 +16,24 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ printf "%s-%s" .Release.Namespace $name | trunc 63 | trimSuffix "-" }}
+  name: {{ include "moorage.globalName" . | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ printf "%s-%s" .Release.Namespace $name | trunc 63 | trimSuffix "-" }}
+  name: {{ include "moorage.globalName" . | quote }}
 subjects:
   - kind: ServiceAccount
-    name: {{ include "moorage.serviceAccount" . }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ include "moorage.serviceAccount" . | quote }}
+    namespace: {{ .Release.Namespace | quote }}
 {{- range $namespace := include "moorage.watchNamespaces" . | fromJsonArray }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}
-  namespace: {{ $namespace }}
+  name: {{ $name | quote }}
+  namespace: {{ $namespace | quote }}
   labels:
     {{- include "moorage.labels" $ | nindent 4 }}
 rules:
@@ -41,18 +42,18 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $name }}
-  namespace: {{ $namespace }}
+  name: {{ $name | quote }}
+  namespace: {{ $namespace | quote }}
   labels:
     {{- include "moorage.labels" $ | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: {{ $name }}
+  name: {{ $name | quote }}
 subjects:
   - kind: ServiceAccount
-    name: {{ include "moorage.serviceAccount" $ }}
-    namespace: {{ $.Release.Namespace }}
+    name: {{ include "moorage.serviceAccount" $ | quote }}
+    namespace: {{ $.Release.Namespace | quote }}
 {{- end }}
 ---
 # The lease by which the operator's replicas elect a leader.
@@ -60,7 +61,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}-leader
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
 rules:
@@ -70,14 +71,14 @@ rules:
     verbs: [create]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: [{{ $name }}]
+    resourceNames: [{{ $name | quote }}]
     verbs: [get, update, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ $name }}-leader
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
 roleRef:
@@ -86,6 +87,6 @@ roleRef:
   name: {{ $name }}-leader
 subjects:
   - kind: ServiceAccount
-    name: {{ include "moorage.serviceAccount" . }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ include "moorage.serviceAccount" . | quote }}
+    namespace: {{ .Release.Namespace | quote }}
 {{- end }}

@@ -1,8 +1,9 @@
+{{- include "moorage.restoreText" . -}}
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "moorage.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "moorage.service" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
 spec:

@@ -1,9 +1,10 @@
+{{- include "moorage.restoreText" . -}}
 {{- if .Values.serviceAccount.create }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "moorage.serviceAccount" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "moorage.serviceAccount" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
   {{- with .Values.serviceAccount.annotations }}

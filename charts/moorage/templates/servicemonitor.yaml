@@ -1,10 +1,11 @@
+{{- include "moorage.restoreText" . -}}
 {{- if .Values.serviceMonitor.enabled }}
 # ServiceMonitor of the operator. The operator creates those of storage nodes and API servers.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "moorage.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "moorage.fullname" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "moorage.labels" . | nindent 4 }}
     {{- with .Values.serviceMonitor.labels }}

@@ -4,11 +4,11 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: moorage
-  namespace: moorage-system
+  name: "moorage"
+  namespace: "moorage-system"
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
@@ -17,19 +17,19 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels:
-      app.kubernetes.io/name: moorage
-      app.kubernetes.io/instance: moorage
+      app.kubernetes.io/name: "moorage"
+      app.kubernetes.io/instance: "moorage"
       app.kubernetes.io/component: operator
 ---
 # Source: moorage/templates/serviceaccount.yaml
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: moorage
-  namespace: moorage-system
+  name: "moorage"
+  namespace: "moorage-system"
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
@@ -41,10 +41,10 @@ automountServiceAccountToken: false
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: moorage-system-moorage
+  name: "moorage-system-moorage"
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
@@ -120,10 +120,10 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: moorage-system-moorage
+  name: "moorage-system-moorage"
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
@@ -131,11 +131,11 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: moorage-system-moorage
+  name: "moorage-system-moorage"
 subjects:
   - kind: ServiceAccount
-    name: moorage
-    namespace: moorage-system
+    name: "moorage"
+    namespace: "moorage-system"
 ---
 # Source: moorage/templates/rbac.yaml
 # The lease by which the operator's replicas elect a leader.
@@ -143,10 +143,10 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: moorage-leader
-  namespace: moorage-system
+  namespace: "moorage-system"
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
@@ -158,7 +158,7 @@ rules:
     verbs: [create]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: [moorage]
+    resourceNames: ["moorage"]
     verbs: [get, update, patch]
 ---
 # Source: moorage/templates/rbac.yaml
@@ -166,10 +166,10 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: moorage-leader
-  namespace: moorage-system
+  namespace: "moorage-system"
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
@@ -180,26 +180,26 @@ roleRef:
   name: moorage-leader
 subjects:
   - kind: ServiceAccount
-    name: moorage
-    namespace: moorage-system
+    name: "moorage"
+    namespace: "moorage-system"
 ---
 # Source: moorage/templates/service.yaml
 apiVersion: v1
 kind: Service
 metadata:
-  name: moorage
-  namespace: moorage-system
+  name: "moorage"
+  namespace: "moorage-system"
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: moorage-0.1.0-SNAPSHOT
 spec:
   selector:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
   ports:
     - name: metrics
@@ -213,11 +213,11 @@ spec:
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: moorage
-  namespace: moorage-system
+  name: "moorage"
+  namespace: "moorage-system"
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
@@ -226,8 +226,8 @@ spec:
   replicas: 2
   selector:
     matchLabels:
-      app.kubernetes.io/name: moorage
-      app.kubernetes.io/instance: moorage
+      app.kubernetes.io/name: "moorage"
+      app.kubernetes.io/instance: "moorage"
       app.kubernetes.io/component: operator
   strategy:
     # A replica that can become the leader is always available.
@@ -237,8 +237,8 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: moorage
-        app.kubernetes.io/instance: moorage
+        app.kubernetes.io/name: "moorage"
+        app.kubernetes.io/instance: "moorage"
         app.kubernetes.io/component: operator
         app.kubernetes.io/version: "0.1.0-SNAPSHOT"
         app.kubernetes.io/managed-by: Helm
@@ -246,7 +246,7 @@ spec:
       annotations:
         kubectl.kubernetes.io/default-container: operator
     spec:
-      serviceAccountName: moorage
+      serviceAccountName: "moorage"
       automountServiceAccountToken: true
       # Service links would add variables MOORAGE_*, which the program reads as configuration.
       enableServiceLinks: false
@@ -277,7 +277,7 @@ spec:
                 fieldRef:
                   fieldPath: metadata.namespace
             - name: LEASE_NAME
-              value: moorage
+              value: "moorage"
             - name: WATCH_NAMESPACES
               value: ""
             - name: MOORAGE_IMAGE
@@ -329,8 +329,8 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
-              app.kubernetes.io/name: moorage
-              app.kubernetes.io/instance: moorage
+              app.kubernetes.io/name: "moorage"
+              app.kubernetes.io/instance: "moorage"
               app.kubernetes.io/component: operator
 ---
 # Source: moorage/templates/admissionpolicy.yaml
@@ -339,10 +339,10 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: moorage-system-moorage
+  name: "moorage-system-moorage"
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
@@ -385,8 +385,8 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: moorage-system-moorage-volumes
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
@@ -420,8 +420,8 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: moorage-system-moorage-users
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
@@ -453,46 +453,46 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: moorage-system-moorage
+  name: "moorage-system-moorage"
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: moorage-0.1.0-SNAPSHOT
 spec:
-  policyName: moorage-system-moorage
+  policyName: "moorage-system-moorage"
   validationActions: [Deny]
 ---
 # Source: moorage/templates/admissionpolicy.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: moorage-system-moorage-volumes
+  name: "moorage-system-moorage-volumes"
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: moorage-0.1.0-SNAPSHOT
 spec:
-  policyName: moorage-system-moorage-volumes
+  policyName: "moorage-system-moorage-volumes"
   validationActions: [Deny]
 ---
 # Source: moorage/templates/admissionpolicy.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: moorage-system-moorage-users
+  name: "moorage-system-moorage-users"
   labels:
-    app.kubernetes.io/name: moorage
-    app.kubernetes.io/instance: moorage
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
     app.kubernetes.io/component: operator
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: moorage-0.1.0-SNAPSHOT
 spec:
-  policyName: moorage-system-moorage-users
+  policyName: "moorage-system-moorage-users"
   validationActions: [Deny]

@@ -1,13 +1,13 @@
 {{/* These take the context of the chart, merged with a component. */}}
 {{- define "moorage.csi.selector" -}}
-app.kubernetes.io/name: {{ include "moorage.name" . }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/name: {{ include "moorage.name" . | quote }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: {{ .component }}
 {{- end -}}
 
 {{- define "moorage.csi.metadata" -}}
 name: {{ include "moorage.fullname" . }}-{{ .component }}
-namespace: {{ .Release.Namespace }}
+namespace: {{ .Release.Namespace | quote }}
 labels:
   {{- include "moorage.hookLabels" . | nindent 2 }}
 {{- end -}}

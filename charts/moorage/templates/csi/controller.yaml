@@ -1,3 +1,4 @@
+{{- include "moorage.restoreText" . -}}
 {{- if (.Values.csi).enabled }}
 {{- $context := merge (dict "component" "csi-controller" "part" "controller" "javaOptions" "-XX:MaxRAMPercentage=35 -XX:TieredStopAtLevel=1") . }}
 {{- $sidecars := dict "provisioner" (list "--extra-create-metadata" "--worker-threads=10") "resizer" (list "--handle-volume-inuse-error=false") }}
@@ -33,7 +34,7 @@ spec:
       {{- . | nindent 6 }}
       {{- end }}
       {{- with .Values.operator.priorityClassName }}
-      priorityClassName: {{ . }}
+      priorityClassName: {{ . | quote }}
       {{- end }}
       nodeSelector: {{ toJson .Values.operator.nodeSelector }}
       tolerations: {{ toJson .Values.operator.tolerations }}
@@ -45,7 +46,7 @@ spec:
             - {name: socket, mountPath: /csi}
             - {name: tmp, mountPath: /tmp}
         {{- range $name, $arguments := $sidecars }}
-        - name: {{ $name }}
+        - name: {{ $name | quote }}
           image: {{ get $.Values.csi.sidecars $name | quote }}
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           terminationMessagePolicy: FallbackToLogsOnError

@@ -1,9 +1,10 @@
+{{- include "moorage.restoreText" . -}}
 {{- if (.Values.csi).enabled }}
 {{- $labels := include "moorage.hookLabels" (merge (dict "component" "csi") .) }}
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
 metadata:
-  name: {{ .Values.csi.driverName }}
+  name: {{ .Values.csi.driverName | quote }}
   labels:
     {{- $labels | nindent 4 }}
 spec:
@@ -28,7 +29,7 @@ metadata:
   name: {{ .name | quote }}
   labels:
     {{- $labels | nindent 4 }}
-provisioner: {{ $.Values.csi.driverName }}
+provisioner: {{ $.Values.csi.driverName | quote }}
 reclaimPolicy: {{ .reclaimPolicy | default "Retain" }}
 allowVolumeExpansion: true
 parameters:
@@ -45,13 +46,13 @@ parameters:
 apiVersion: snapshot.storage.k8s.io/v1
 kind: VolumeSnapshotClass
 metadata:
-  name: {{ .Values.csi.driverName }}
+  name: {{ .Values.csi.driverName | quote }}
   labels:
     {{- $labels | nindent 4 }}
   annotations:
     # Each driver has its own default.
     snapshot.storage.kubernetes.io/is-default-class: "true"
-driver: {{ .Values.csi.driverName }}
+driver: {{ .Values.csi.driverName | quote }}
 deletionPolicy: Delete
 {{- end }}
 {{- end }}

@@ -1,8 +1,16 @@
+{{- include "moorage.restoreText" . -}}
 {{- if (.Values.csi).enabled }}
 {{- $kubelet := .Values.csi.kubeletDirectory }}
 {{- $directory := printf "%s/plugins/%s" $kubelet .Values.csi.driverName }}
 {{- /* The daemon's options are those of DaemonLauncher. */}}
 {{- $javaOptions := dict "plugin" "-Xmx64m -XX:TieredStopAtLevel=1" "daemon" "-Xms32m -Xmx128m -Xmn16m -Xss512k -XX:MaxDirectMemorySize=192m" }}
+{{- $account := printf "%s-csi-machine" (include "moorage.fullname" .) }}
+# It has no token and no right to any resource. Platforms grant privileged pods by ServiceAccount.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "moorage.csi.metadata" (merge (dict "component" "csi-machine") .) | nindent 2 }}
+automountServiceAccountToken: false
 {{- range $part := list "plugin" "daemon" }}
 {{- $context := merge (dict "component" (printf "csi-%s" $part) "part" $part "javaOptions" (get $javaOptions $part)) $ }}
 ---
@@ -24,6 +32,7 @@ spec:
       labels:
         {{- include "moorage.hookLabels" $context | nindent 8 }}
     spec:
+      serviceAccountName: {{ $account | quote }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       # While there are mounts, a pod exits only if the other one stays. This is how long it waits for that.
@@ -33,7 +42,7 @@ spec:
       {{- . | nindent 6 }}
       {{- end }}
       {{- with $.Values.csi.priorityClassName }}
-      priorityClassName: {{ . }}
+      priorityClassName: {{ . | quote }}
       {{- end }}
       nodeSelector: {{ toJson $.Values.csi.nodeSelector }}
       tolerations: {{ toJson $.Values.csi.tolerations }}
@@ -61,10 +70,22 @@ spec:
           securityContext:
             {{- include "moorage.containerSecurity" $ | nindent 12 }}
             seccompProfile: {type: RuntimeDefault}
+            {{- /* helm upgrade --reuse-values does not know the defaults of newer values. */}}
+            {{- with dig "seLinuxType" "spc_t" $.Values.csi.daemon }}
+            # SELinux does not let ordinary containers write below the kubelet's directory.
+            seLinuxOptions:
+              type: {{ . | quote }}
+            {{- end }}
+          ports:
+            - {name: metrics, containerPort: 9091}
           volumeMounts:
+            - {name: kubernetes-ca, mountPath: /etc/moorage/kubernetes, readOnly: true}
             - {name: daemon, mountPath: {{ $directory }}/daemon}
             - {name: tmp, mountPath: /tmp}
       volumes:
+        # The daemon asks Kubernetes whether a caller may read its metrics, with the caller's token.
+        - name: kubernetes-ca
+          configMap: {name: kube-root-ca.crt, optional: true}
         - name: daemon
           hostPath: {path: {{ $directory }}/daemon, type: DirectoryOrCreate}
       {{- end }}

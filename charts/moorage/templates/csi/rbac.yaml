@@ -1,3 +1,4 @@
+{{- include "moorage.restoreText" . -}}
 {{/* Permissions of the controller in each watched namespace. It can read no Secret. */}}
 {{- define "moorage.csi.rights" -}}
 - apiGroups: [moorage.io]
@@ -14,7 +15,7 @@
   verbs: [patch]
 {{- end -}}
 
-{{/* A role of the controller and its binding. Also takes their name, the rules, and a namespace unless it is a ClusterRole. */}}
+{{/* A role of a component and its binding. Also takes their name, the rules, and a namespace unless it is a ClusterRole. */}}
 {{- define "moorage.csi.role" -}}
 {{- $kind := ternary "Role" "ClusterRole" (hasKey . "namespace") }}
 {{- range $binding := list "" "Binding" }}
@@ -22,16 +23,16 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $kind }}{{ $binding }}
 metadata:
-  name: {{ $.name }}
+  name: {{ $.name | quote }}
   {{- with $.namespace }}
   namespace: {{ . | quote }}
   {{- end }}
   labels:
     {{- include "moorage.hookLabels" $ | nindent 4 }}
 {{- if $binding }}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $kind }}, name: {{ $.name }}}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $kind }}, name: {{ $.name | quote }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ include "moorage.fullname" $ }}-csi-controller, namespace: {{ $.Release.Namespace | quote }}}
+  - {kind: ServiceAccount, name: {{ include "moorage.fullname" $ }}-{{ $.component }}, namespace: {{ $.Release.Namespace | quote }}}
 {{- else }}
 rules:
   {{- $.rules | nindent 2 }}
@@ -75,14 +76,14 @@ rules:
 {{- if and (.Values.csi).enabled .Values.rbac.create }}
 {{- $context := merge (dict "component" "csi-controller") . }}
 {{- $name := printf "%s-csi" (include "moorage.fullname" .) }}
-{{- $global := printf "%s-%s" .Release.Namespace $name }}
+{{- $global := printf "%s-csi" (include "moorage.globalName" .) }}
 {{- $watched := include "moorage.watchNamespaces" . | fromJsonArray }}
 # RBAC cannot restrict the controller to the resources of claims. Without this policy, it could delete every Volume, and create an
 # administrator.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: {{ $global }}
+  name: {{ $global | quote }}
   labels:
     {{- include "moorage.hookLabels" $context | nindent 4 }}
 spec:
@@ -115,15 +116,19 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: {{ $global }}
+  name: {{ $global | quote }}
   labels:
     {{- include "moorage.hookLabels" $context | nindent 4 }}
 spec:
-  policyName: {{ $global }}
+  policyName: {{ $global | quote }}
   validationActions: [Deny]
 {{- include "moorage.csi.role" (merge (dict "name" $global "rules" (include "moorage.csi.sidecarRights" .)) $context) }}
 {{- $leases := "- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update]}" }}
 {{- include "moorage.csi.role" (merge (dict "name" (printf "%s-leader" $name) "namespace" .Release.Namespace "rules" $leases) $context) }}
+{{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
+{{- $scc := "- {apiGroups: [security.openshift.io], resources: [securitycontextconstraints], resourceNames: [privileged], verbs: [use]}" }}
+{{- include "moorage.csi.role" (merge (dict "component" "csi-machine" "name" (printf "%s-machine" $name) "namespace" .Release.Namespace "rules" $scc) .) }}
+{{- end }}
 {{- range $watched }}
 {{- include "moorage.csi.role" (merge (dict "name" $name "namespace" . "rules" (include "moorage.csi.rights" $)) $context) }}
 {{- end }}

@@ -1,10 +1,11 @@
+{{- include "moorage.restoreText" . -}}
 {{- $name := printf "%s-test" (include "moorage.fullname" .) }}
 {{- $labels := include "moorage.hookLabels" (merge (dict "component" "test") .) }}
 apiVersion: v1
 kind: Pod
 metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ $name | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- $labels | nindent 4 }}
   annotations:
@@ -14,7 +15,7 @@ metadata:
 spec:
   restartPolicy: Never
   # Uses the operator's ServiceAccount, because helm test --logs fails if a hook is not a pod.
-  serviceAccountName: {{ include "moorage.serviceAccount" . }}
+  serviceAccountName: {{ include "moorage.serviceAccount" . | quote }}
   automountServiceAccountToken: true
   enableServiceLinks: false
   securityContext:
@@ -27,9 +28,9 @@ spec:
       {{- include "moorage.program" . | nindent 6 }}
       args:
         - io.moorage.operator.install.CheckInstallationMain
-        - http://{{ include "moorage.fullname" . }}.{{ .Release.Namespace }}.svc:8081/readyz
-        - {{ .Release.Namespace }}
-        - {{ include "moorage.fullname" . }}
+        - http://{{ include "moorage.service" . }}.{{ .Release.Namespace }}.svc:8081/readyz
+        - {{ .Release.Namespace | quote }}
+        - {{ include "moorage.fullname" . | quote }}
       env:
         - name: JAVA_TOOL_OPTIONS
           value: "-XX:MaxRAMPercentage=50 -XX:+UseSerialGC -XX:TieredStopAtLevel=1"

@@ -2,4 +2,4 @@
 # message: string
 serviceMonitor:
   labels:
-    release: 7
+    release: [prometheus]

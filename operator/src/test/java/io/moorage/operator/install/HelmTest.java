@@ -3,19 +3,25 @@ package io.moorage.operator.install;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Renders the chart with Helm. Skipped if {@code helm} is not on the PATH. */
 class HelmTest {
@@ -105,7 +111,7 @@ class HelmTest {
                         .text())
                 .containsOnlyOnce("privileged: true")
                 .contains("automountServiceAccountToken: false")
-                .doesNotContain("serviceAccountName");
+                .doesNotContain("automountServiceAccountToken: true", "serviceAccountToken:");
     }
 
     @Test
@@ -115,6 +121,158 @@ class HelmTest {
         assertThat(run("helm", "template", "moorage", chart(), "--set", "csi.enabled=true", "--set-json", classes)
                         .text())
                 .contains("clusterNamespace of fast is films, which the operator does not watch");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2026, true, ''",
+        "null, 1e3, ''",
+        "1.2, no, ''",
+        "moorage, 007, 1e3",
+        "moorage.with.dots.and.fifty-three-chara.cters-in-all0, a-namespace-of-sixty-three-characters-which-is-the-limit-for-it, ''"
+    })
+    void anyNameOfReleaseAndNamespaceGivesValidObjects(String name, String namespace, String override)
+            throws Exception {
+        Release release = Release.of(run(
+                "helm",
+                "template",
+                name,
+                chart(),
+                "--namespace=" + namespace,
+                "--values=" + ChartTest.CHART.resolve("ci/full-values.yaml"),
+                "--api-versions=security.openshift.io/v1",
+                "--set=watchNamespaces={photos," + namespace + "},fullnameOverride=" + override));
+
+        assertThat(release.objects()).allSatisfy(object -> {
+            assertThat(Release.name(object)).matches("[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]+)*");
+            for (String field : List.of("name", "namespace", "serviceAccountName", "policyName", "value")) {
+                assertThat(object.findValues(field)).allMatch(JsonNode::isTextual, field + " is text");
+            }
+            for (String field : List.of("labels", "matchLabels", "resourceNames", "args")) {
+                assertThat(object.findValues(field).stream().flatMap(JsonNode::valueStream))
+                        .allMatch(JsonNode::isTextual, field + " are text");
+            }
+        });
+        assertThat(release.objects())
+                .map(object -> object.path("kind") + " " + object.at("/metadata/namespace") + Release.name(object))
+                .doesNotHaveDuplicates();
+        List<String> services = release.all("Service").map(Release::name).toList();
+        assertThat(services).hasSize(2).allMatch(service -> service.matches("[a-z][-a-z0-9]{0,62}"));
+        assertThat(services).anySatisfy(service -> {
+            assertThat(release.all("Pod").toList().toString()).contains("//" + service + "." + namespace + ".svc");
+            assertThat(release.all("PrometheusRule").toList().toString()).contains("job=\\\"" + service + "\\\"");
+        });
+    }
+
+    /** Sets every value for which the schema allows it, and those in the lists that it passes on unchecked. */
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "20260101", "true", "false"})
+    void textThatHelmTakesForANumberOrABooleanGivesTheSameRelease(String text) throws Exception {
+        List<String> paths = new ArrayList<>(
+                List.of(
+                        "operator.tolerations[0].value",
+                        "csi.tolerations[0].key",
+                        "operator.topologySpreadConstraints[0].labelSelector.matchLabels.a",
+                        "operator.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].preference.matchExpressions[0].values[0]"));
+        addTextValues(
+                new ObjectMapper()
+                        .readTree(ChartTest.CHART.resolve("values.schema.json").toFile()),
+                "",
+                paths);
+        assertThat(paths).contains("image.tag", "watchNamespaces[0]", "operator.podLabels.a");
+        String values = String.join("=" + text + ",", paths) + "=" + text;
+        String rest = "--set=csi.enabled=true,csi.snapshots=true,ingress.enabled=true,serviceMonitor.enabled=true,"
+                + "prometheusRule.enabled=true,dashboard.enabled=true,workloadIdentity.grants[0].url=s3://a";
+
+        assertThat(render(rest, "--set=" + values)).isEqualTo(render(rest, "--set-string=" + values));
+    }
+
+    private static void addTextValues(JsonNode schema, String path, List<String> paths) {
+        if (schema.path("type").isArray()) {
+            paths.add(path.substring(1));
+        }
+        schema.path("properties").forEachEntry((name, value) -> addTextValues(value, path + "." + name, paths));
+        if (schema.path("additionalProperties").isObject()) {
+            addTextValues(schema.path("additionalProperties"), path + ".a", paths);
+        }
+        if (schema.has("items")) {
+            addTextValues(schema.path("items"), path + "[0]", paths);
+        }
+    }
+
+    @Test
+    void numbersInFilesKeepTheirDigitsOrAreRefused() throws Exception {
+        Path values = Files.writeString(work.resolve("values.yaml"), "image: {tag: 20260101}\nwatchNamespaces: [null]");
+        Release release = render("--values=" + values);
+        assertThat(release.workloads().flatMap(workload -> workload.findValuesAsText("image").stream()))
+                .containsOnly("ghcr.io/moorage/moorage:20260101");
+        assertThat(release.all("Role")
+                        .map(role -> role.at("/metadata/namespace").textValue()))
+                .contains("null");
+
+        for (String lossy : List.of("1.10", "202601011200001234567")) {
+            Files.writeString(values, "image: {tag: " + lossy + "}");
+            assertThat(run("helm", "template", chart(), "--values=" + values).text())
+                    .contains("image.tag: Helm has read the text as the number", "put it in quotes");
+        }
+    }
+
+    @Test
+    void driverRunsOnOpenShiftAndUnderSeLinux() throws Exception {
+        Release release = render("--set=csi.enabled=true", "--api-versions=security.openshift.io/v1");
+        assertThat(Platforms.refusedByOpenShift(release)).isEmpty();
+        assertThat(Platforms.stoppedBySeLinux(release)).isEmpty();
+
+        Release without = render(
+                "--set=csi.enabled=true,rbac.create=false,csi.daemon.seLinuxType=",
+                "--api-versions=security.openshift.io/v1");
+        assertThat(Platforms.refusedByOpenShift(without)).containsExactly("moorage-csi-plugin", "moorage-csi-daemon");
+        assertThat(Platforms.stoppedBySeLinux(without)).containsExactly("moorage-csi-daemon");
+    }
+
+    /** With {@code --reuse-values}, an upgrade lacks the values that the former chart did not have. */
+    @Test
+    void gkeAdmitsCriticalPodsAlsoAfterAnUpgrade() throws Exception {
+        String critical = "--set=csi.enabled=true,operator.priorityClassName=system-cluster-critical";
+        Release upgraded = render(critical, "--set=priorityQuota=null,csi.daemon.seLinuxType=null");
+        assertThat(Platforms.refusedByGke(upgraded)).isEmpty();
+        assertThat(Platforms.stoppedBySeLinux(upgraded)).isEmpty();
+
+        assertThat(Platforms.refusedByGke(render(critical, "--set=priorityQuota.create=false")))
+                .containsExactlyInAnyOrder(
+                        "moorage", "moorage-csi-controller", "moorage-csi-plugin", "moorage-csi-daemon");
+    }
+
+    @Test
+    void autopilotRefusesOnlyTheDriverAndTheReferenceSaysSo() throws Exception {
+        assertThat(Platforms.refusedByAutopilot(render())).isEmpty();
+        assertThat(Platforms.refusedByAutopilot(render("--set=csi.enabled=true")))
+                .containsExactly("moorage-csi-plugin", "moorage-csi-daemon");
+        assertThat(ChartTest.ROOT.resolve("docs/reference/csi.md"))
+                .content()
+                .contains("| GKE Autopilot | refuses plugin and daemon");
+    }
+
+    /** deploy/e2e/tutorials.sh shows that Helm prints the warning. */
+    @Test
+    void uninstallationWarnsOfClaimsAndNeedsNoPod() throws Exception {
+        Release release = render("--set=csi.enabled=true");
+        JsonNode policy = release.all("ValidatingAdmissionPolicy")
+                .filter(candidate ->
+                        candidate.at("/spec/paramKind/kind").asText().equals("PersistentVolume"))
+                .findFirst()
+                .orElseThrow();
+
+        assertThat(release.all("DaemonSet").map(Release::name))
+                .contains(policy.at("/spec/matchConstraints/resourceRules/0/resourceNames/0")
+                        .asText());
+        assertThat(release.all("ValidatingAdmissionPolicyBinding")
+                        .filter(binding ->
+                                binding.at("/spec/policyName").asText().equals(Release.name(policy)))
+                        .map(binding -> binding.at("/spec/validationActions").toString()))
+                .containsExactly("[\"Warn\"]");
+        assertThat(release.objects().stream().flatMap(object -> object.findValuesAsText("helm.sh/hook").stream()))
+                .noneMatch(hook -> hook.contains("delete"));
     }
 
     @Test
@@ -139,6 +297,11 @@ class HelmTest {
         assertThat(Files.exists(OPERATOR) ? Files.readString(OPERATOR) : "")
                 .as("%s is out of date; generate it by%n  %s", OPERATOR, REFRESH)
                 .isEqualTo(expected);
+    }
+
+    private Release render(String... options) throws IOException, InterruptedException {
+        return Release.of(run(Stream.concat(Stream.of("helm", "template", "moorage", chart()), Stream.of(options))
+                .toArray(String[]::new)));
     }
 
     private static String chart() {
