@@ -32,6 +32,7 @@ nav:
   - How to:
       - how-to/use-the-console.md
       - how-to/run-on-kubernetes.md
+      - how-to/deny-traffic-by-default.md
       - how-to/upgrade.md
       - how-to/come-from-minio.md
       - how-to/mount-a-volume.md

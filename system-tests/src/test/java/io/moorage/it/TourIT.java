@@ -9,15 +9,24 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the tour of the documentation, {@code docs/tutorial/tour.sh}. */
+/** Runs the tour of the documentation, {@code docs/tutorial/tour.sh}, and the commands of the laptop tutorial. */
 class TourIT {
     @TempDir
     Path directory;
 
     @Test
     void tourSucceedsAndEveryByteSurvivesTheKillOfTheLeader() throws Exception {
+        assertThat(run("tour.sh")).contains("kill -9 of node-", "every byte is the same", "== done");
+    }
+
+    @Test
+    void commandsOfTheLaptopTutorialSucceed() throws Exception {
+        assertThat(run("laptop-test.sh")).contains("only one of all clients", "== done");
+    }
+
+    private String run(String script) throws Exception {
         Path log = directory.resolve("tour.log");
-        ProcessBuilder tour = new ProcessBuilder("bash", "../docs/tutorial/tour.sh")
+        ProcessBuilder tour = new ProcessBuilder("bash", "../docs/tutorial/" + script)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
         tour.environment().putAll(ProcessCluster.environment());
@@ -32,6 +41,6 @@ class TourIT {
         String output = Files.readString(log);
         assertThat(ended).as(output).isTrue();
         assertThat(process.exitValue()).as(output).isZero();
-        assertThat(output).contains("kill -9 of node-", "every byte is the same", "== done");
+        return output;
     }
 }
