@@ -52,7 +52,7 @@ final class DaemonMetricsServer implements AutoCloseable {
     static DaemonMetricsServer inPod(Map<String, String> environment) {
         DaemonMetricsServer metrics = new DaemonMetricsServer();
         String host = environment.get("KUBERNETES_SERVICE_HOST");
-        if (host != null && Files.isDirectory(KUBERNETES_CA.getParent())) {
+        if (host != null && Files.exists(KUBERNETES_CA)) {
             MetricsServer.limitRequestTime();
             int port = Integer.parseInt(environment.getOrDefault("KUBERNETES_SERVICE_PORT", "443"));
             metrics.listen(new InetSocketAddress(PORT), "https://" + HostAndPort.fromParts(host, port), KUBERNETES_CA);
