@@ -134,6 +134,9 @@ if [ "${E2E_CSI:-true}" = true ]; then
   command helm install moorage charts/moorage --namespace "$system" --values "$work/values.yaml" --set definitions.apply=false --wait >/dev/null
   timeout "$patience" kubectl --namespace shop exec deployment/shop -- sh -c 'echo again >/uploads/again.txt && sync /uploads/again.txt'
   equal "restarts of the pods" "$(kubectl --namespace shop get pods --output 'jsonpath={.items[*].status.containerStatuses[*].restartCount}')" "0 0"
+  leads() { kubectl --namespace "$system" get pod "$(kubectl --namespace "$system" get lease moorage --output 'jsonpath={.spec.holderIdentity}')" \
+    --output json | jq --exit-status '.metadata.deletionTimestamp == null'; }
+  wait_for "$patience" "a new operator leads" leads
 
   tutorial claims.md "6. Clean up"
 fi

@@ -373,3 +373,76 @@ tests:
           - {labels: 'ALERTS{alertname="MoorageMoverDown", alertstate="firing", severity="warning", namespace="storage", moorage_io_cluster="silent"}', value: 1}
           - {labels: 'ALERTS{alertname="MoorageMoverDown", alertstate="firing", severity="warning", namespace="storage", moorage_io_cluster="crashing"}', value: 1}
           - {labels: 'ALERTS{alertname="MoorageMoverDown", alertstate="firing", severity="warning", namespace="storage", moorage_io_cluster="pending"}', value: 1}
+  - name: mounts that pause, miss files, have no lease or get a standby are silent
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x100'}
+      - {series: 'moorage_mount_oldest_call_seconds{node="a", volume="busy", path="/busy"}', values: '0x5 20 80 0x20'}
+      - {series: 'moorage_mount_unsent_age_seconds{node="a", volume="busy", path="/busy"}', values: '1x5 61 121 1x20'}
+      - {series: 'moorage_mount_lease_remaining_seconds{node="a", volume="busy", path="/busy"}', values: '85x5 60 85x20'}
+      - {series: 'moorage_mount_lease_remaining_seconds{node="a", volume="idle", path="/idle"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'moorage_mount_lost_bytes_total{node="a", volume="busy", path="/busy"}', values: '0x27'}
+      - {series: 'moorage_mount_lease_losses_total{node="a", volume="busy", path="/busy"}', values: '0x27'}
+      - {series: 'moorage_mount_errors_total{node="a", volume="busy", path="/busy", operation="lookup", errno="ENOENT"}', values: '0+900x27'}
+      - {series: 'moorage_mount_errors_total{node="a", volume="busy", path="/busy", operation="write", errno="EIO"}', values: '0x5 1x21'}
+      - {series: 'up{app_kubernetes_io_component="csi-daemon", node="a", pod="old"}', values: '1x27'}
+      - {series: 'up{app_kubernetes_io_component="csi-daemon", node="a", pod="standby"}', values: '0x27'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 7m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples: []
+  - name: a mount that cannot reach its cluster
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x100'}
+      - {series: 'moorage_mount_oldest_call_seconds{node="a", volume="cut", path="/cut"}', values: '0+60x20'}
+      - {series: 'moorage_mount_unsent_age_seconds{node="a", volume="cut", path="/cut"}', values: '0+60x20'}
+      - {series: 'moorage_mount_lease_remaining_seconds{node="a", volume="cut", path="/cut"}', values: '85 25 NaN NaN NaN NaN NaN'}
+      - {series: 'moorage_mount_lease_losses_total{node="a", volume="cut", path="/cut"}', values: '0 0 1x18'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 1m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageMountLeaseNotRenewed", alertstate="firing", severity="warning", node="a", volume="cut"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 6m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageMountCallsHang", alertstate="firing", severity="critical", node="a", volume="cut"}', value: 1}
+          - {labels: 'ALERTS{alertname="MoorageMountWritesNotSent", alertstate="firing", severity="critical", node="a", volume="cut"}', value: 1}
+          - {labels: 'ALERTS{alertname="MoorageMountLeaseLost", alertstate="firing", severity="warning", node="a", volume="cut"}', value: 1}
+  - name: lost writes fire for an hour, also if they are the first value of their series
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x100'}
+      - {series: 'moorage_mount_lost_bytes_total{node="a", volume="old", path="/old"}', values: '0x9 4096x90'}
+      - {series: 'moorage_mount_lost_bytes_total{node="a", volume="new", path="/new"}', values: '_x10 4096x90'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 9m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 12m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageMountLostWrites", alertstate="firing", severity="critical", node="a", volume="old"}', value: 1}
+          - {labels: 'ALERTS{alertname="MoorageMountLostWrites", alertstate="firing", severity="critical", node="a", volume="new"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 75m
+        exp_samples: []
+  - name: a mount that keeps failing, and a machine without a mount daemon
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x100'}
+      - {series: 'moorage_mount_errors_total{node="a", volume="broken", path="/broken", operation="read", errno="EIO"}', values: '0+3x20'}
+      - {series: 'up{app_kubernetes_io_component="csi-daemon", node="b", pod="crashing"}', values: '1 0x20'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 4m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageMountErrors", alertstate="firing", severity="warning", node="a", volume="broken"}', value: 1}
+          - {labels: 'ALERTS{alertname="MoorageMountDaemonDown", alertstate="firing", severity="critical", node="b"}', value: 1}

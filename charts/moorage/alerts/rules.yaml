@@ -305,3 +305,73 @@ groups:
           runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereconcilesfail
           summary: The operator keeps failing to reconcile a {{ $labels.kind }}.
           description: Its log names the resource and the cause.
+  - name: moorage-mounts
+    rules:
+      - alert: MoorageMountCallsHang
+        expr: max by (node, volume) (moorage_mount_oldest_call_seconds) > 60
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountcallshang
+          summary: A call to the mount of {{ $labels.volume }} on {{ $labels.node }} has waited for {{ $value | humanizeDuration }}.
+          description: The program that made it hangs. The mount daemon's log says what it waits for.
+      - alert: MoorageMountWritesNotSent
+        expr: max by (node, volume) (moorage_mount_unsent_age_seconds) > 120
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountwritesnotsent
+          summary: Writes to {{ $labels.volume }} on {{ $labels.node }} have not reached the cluster for {{ $value | humanizeDuration }}.
+          description: They exist only on that machine. Do not drain or restart it.
+      - alert: MoorageMountLostWrites
+        # increase() does not see the first value of a series, which a new mount or a new daemon begins.
+        expr: >-
+          max by (node, volume) (increase(moorage_mount_lost_bytes_total[1h]) > 0
+          or moorage_mount_lost_bytes_total > 0 unless moorage_mount_lost_bytes_total offset 1h)
+        labels:
+          severity: critical
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountlostwrites
+          summary: The mount of {{ $labels.volume }} on {{ $labels.node }} has dropped writes.
+          description: Programs got an error from write, fsync or close. The mount daemon's log has the cause.
+      - alert: MoorageMountLeaseNotRenewed
+        # A lease lasts 90 s, and is renewed every 10 s.
+        expr: min by (node, volume) (moorage_mount_lease_remaining_seconds) < 45
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountleasenotrenewed
+          summary: The mount of {{ $labels.volume }} on {{ $labels.node }} cannot renew its lease.
+          description: When the lease ends, the mount loses its locks, and files with unsent writes give errors.
+      - alert: MoorageMountLeaseLost
+        expr: >-
+          max by (node, volume) (increase(moorage_mount_lease_losses_total[1h]) > 0
+          or moorage_mount_lease_losses_total > 0 unless moorage_mount_lease_losses_total offset 1h)
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountleaselost
+          summary: The mount of {{ $labels.volume }} on {{ $labels.node }} has lost its lease.
+          description: Its locks were released. Programs that held one get errors until they open the file again.
+      - alert: MoorageMountErrors
+        # Other errors, such as ENOENT, are ordinary answers.
+        expr: sum by (node, volume) (rate(moorage_mount_errors_total{errno="EIO"}[5m])) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemounterrors
+          summary: Calls to the mount of {{ $labels.volume }} on {{ $labels.node }} keep failing with EIO.
+          description: The mount daemon's log has the cause.
+      - alert: MoorageMountDaemonDown
+        # During an update a machine has two pods, of which one is enough.
+        expr: max by (node) (up{app_kubernetes_io_component="csi-daemon"}) == 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountdaemondown
+          summary: The mount daemon on {{ $labels.node }} does not answer.
+          description: If it is down, all calls to the mounts of that machine wait.

@@ -1,6 +1,6 @@
 {{- include "moorage.restoreText" . -}}
 {{- if and (.Values.csi).enabled .Values.rbac.create }}
-{{- $name := printf "%s-claims" (include "moorage.globalName" .) }}
+{{- $name := printf "%s-uninstall" (include "moorage.globalName" .) }}
 {{- $labels := include "moorage.hookLabels" (merge (dict "component" "csi") .) }}
 # Makes Helm print a warning for each bound claim when it deletes the mount daemons, which it does before it deletes this policy.
 # Not a hook: its pod would stop the uninstallation of a release whose pods cannot start, and Helm 3.14 does not show its log.
