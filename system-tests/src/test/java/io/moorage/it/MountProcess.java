@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.moorage.cli.MoorageCommand;
 import io.moorage.mount.linux.KernelMounts;
+import io.moorage.testkit.NoSkippedTests;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,8 +51,17 @@ final class MountProcess implements AutoCloseable {
         holder = command.start();
     }
 
-    /** Whether this process is root, and may mount /dev/fuse. A container often may open the device, but not mount it. */
+    /** Whether this machine can run tests of mounts. Fails instead of returning false where all tools are required. */
     static boolean isPossible() throws IOException {
+        boolean mayMount = mayMount();
+        if (!mayMount) {
+            NoSkippedTests.failIfToolsAreRequired("mounts need root, and the right to mount /dev/fuse");
+        }
+        return mayMount;
+    }
+
+    /** A container often may open the device, but not mount it. */
+    private static boolean mayMount() throws IOException {
         if (KernelMounts.obstacle().isPresent() || KernelMounts.userId() != 0) {
             return false;
         }

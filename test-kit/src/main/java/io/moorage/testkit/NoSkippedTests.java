@@ -8,11 +8,19 @@ import org.opentest4j.TestAbortedException;
 
 /**
  * Fails a test that would skip itself because a tool is missing, if {@code moorage.test.requireTools} is true. CI sets it,
- * because it installs every tool. JUnit loads this class in every module that depends on the test kit.
+ * because it installs every tool. JUnit loads this class in every module that depends on the test kit. {@code .ci/skipped-tests}
+ * finds the tests that were skipped in any other way.
  */
 @NullMarked
 public final class NoSkippedTests implements TestExecutionExceptionHandler, LifecycleMethodExecutionExceptionHandler {
     static final String PARAMETER = "moorage.test.requireTools";
+
+    /** For conditions such as {@code @EnabledIf}, whose results no extension sees. */
+    public static void failIfToolsAreRequired(String reason) {
+        if (Boolean.getBoolean(PARAMETER)) {
+            throw new IllegalStateException(reason + "; provide that, or run without -D" + PARAMETER);
+        }
+    }
 
     @Override
     public void handleTestExecutionException(ExtensionContext context, Throwable thrown) throws Throwable {
