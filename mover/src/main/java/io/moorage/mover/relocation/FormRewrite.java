@@ -22,6 +22,8 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Brings the extents of a volume into the form that its policy asks for, in steps, while the volume is in use. It selects
@@ -33,6 +35,7 @@ import java.util.List;
  * <p>An instance makes one pass and may be dropped after any step. An extent that cannot be rewritten does not stop
  * the others; the next pass finds it again. Not thread-safe.
  */
+@NullMarked
 public final class FormRewrite {
 
     private static final int MAX_ATTEMPTS = 5;
@@ -50,7 +53,7 @@ public final class FormRewrite {
     private final Deque<String> files = new ArrayDeque<>();
 
     /** Where the listing of files continues; null after the last page. */
-    private String afterKey;
+    private @Nullable String afterKey;
 
     /** Extents of a step that failed, to be tried one by one. */
     private final Deque<Batch> retries = new ArrayDeque<>();
