@@ -7,7 +7,7 @@
 !{var findings = page.findings();}
 !{String tone = findings.isEmpty() ? "good" : findings.get(0).isOutage() ? "bad" : "warn";}
 !{var cluster = page.cluster();}
-!{var growth = page.traffic().growth();}
+!{var forecast = page.forecast();}
 @template.layouts.page(visit = visit, title = "Overview", section = "Overview", content = @`
   <div id="live" class="stack" data-live="./">
     <section class="card verdict ${tone}">
@@ -31,12 +31,10 @@
 
     <dl class="tiles">
       <div><dt>Stored</dt><dd>${Words.bytes(page.storedBytes())}<small>${Words.count(page.entries(), "entry")} in ${Words.count(page.health().volumes().size(), "volume")}</small></dd></div>
-      <div><dt>Disks</dt><dd>${Words.percent(cluster.usedBytes(), cluster.capacityBytes())}% used<small>${Words.bytes(cluster.capacityBytes() - cluster.usedBytes())} free of ${Words.bytes(cluster.capacityBytes())}</small></dd></div>
+      <div><dt>Disks</dt><dd>${Words.percent(cluster.usedBytes(), cluster.capacityBytes())}% used<small>${Words.bytes(cluster.capacityBytes() - cluster.usedBytes())} free of ${Words.bytes(cluster.capacityBytes())}${page.hasSharedDisk() ? ", shared by nodes" : ""}</small></dd></div>
       <div>
         <dt>Until full</dt>
-        <dd>${page.untilFull()}<small>
-          ${growth == null ? "A forecast needs ten minutes" : "At the rate of the last " + Words.ago(growth.since()).replace(" ago", "")}
-        </small></dd>
+        <dd>${forecast.untilFull()}<small>${forecast.basis()}</small></dd>
       </div>
       <div><dt>Storage nodes</dt><dd>${page.readyNodes()} of ${page.health().nodes().size()}<small>are ready</small></dd></div>
     </dl>

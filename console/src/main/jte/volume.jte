@@ -12,6 +12,9 @@
     @if(!volume.status().reason().isEmpty())
       <div class="banner warn">@template.parts.icon("alert")<p>${Words.sentence(volume.status().reason())}</p></div>
     @endif
+    @if(volume.isPublic())
+      <div class="banner warn" id="public">@template.parts.icon("alert")<p>This volume is public ${volume.publicAccess()}. People without a grant can reach files in it.</p></div>
+    @endif
     <dl class="tiles">
       <div><dt>Size</dt><dd>${Words.bytes(usage.bytes())}<small>${volume.quota().bytes() > 0 ? Words.percent(usage.bytes(), volume.quota().bytes()) + "% of its quota of " + Words.bytes(volume.quota().bytes()) : "No quota"}</small></dd></div>
       <div><dt>Entries</dt><dd>${Words.number(usage.entries())}<small>${volume.quota().entries() > 0 ? "of at most " + Words.number(volume.quota().entries()) : "Files, objects and keys"}</small></dd></div>

@@ -31,7 +31,7 @@
               !{var usage = volume.usage();}
               <tr>
                 <td class="grow"><a class="entry" id="volume-${volume.name()}" href="${Href.to("volume", "volume", volume.name())}">@template.parts.icon(name = volume.encryption() == null ? "volume" : "lock")${volume.name()}</a></td>
-                <td title="${volume.status().reason()}">@template.parts.pill(volume.status().phase())</td>
+                <td title="${volume.status().reason()}">@template.parts.pill(volume.status().phase()) @template.parts.publicPill(volume)</td>
                 <td class="number wide-only">${Words.number(usage.entries())}</td>
                 <td class="number">${Words.bytes(usage.bytes())}</td>
                 <td class="number wide-only">${Words.percent(usage.savedBytes(), usage.bytes())}%</td>

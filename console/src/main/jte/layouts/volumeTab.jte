@@ -13,7 +13,7 @@
   <div class="head">
     <div>
       <nav class="crumbs" aria-label="Path"><a href="volumes">Volumes</a></nav>
-      <h1>${name} @template.parts.pill(volume.status().phase())</h1>
+      <h1>${name} @template.parts.pill(volume.status().phase()) @template.parts.publicPill(volume)</h1>
     </div>
     <div class="actions">
       @if(visit.manages(name))@template.parts.opener("clone", "Clone", "copy")@endif

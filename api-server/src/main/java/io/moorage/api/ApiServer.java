@@ -158,8 +158,10 @@ public final class ApiServer implements AutoCloseable {
                 limiter,
                 () -> resources
                         .cluster()
+                        .filter(cluster -> cluster.capacityBytes() > 0)
                         .map(ResourceAccess.ClusterState::usedBytes)
-                        .orElse(0L),
+                        .orElse(-1L),
+                () -> resources.storedBytes().orElse(-1),
                 InstantSource.system());
         routes = RestRoutes.of(
                 new ServerApi(config, accessLog, this::scrape),

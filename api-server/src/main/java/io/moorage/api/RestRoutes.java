@@ -67,7 +67,7 @@ final class RestRoutes {
         AuthorizedVolumes volumes = new AuthorizedVolumes(access);
         List<Route> routes = new ArrayList<>();
         routes.addAll(administration(
-                server, access.plane(), policies, new VolumesApi(volumes), new UsersApi(users, policies)));
+                server, access.plane(), policies, new VolumesApi(volumes, policies), new UsersApi(users, policies)));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
         routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
         routes.addAll(resources(resources));

@@ -141,7 +141,10 @@ public final class VolumeMounts {
         int replicas = cluster.group(volume.group())
                 .map(GroupSnapshot::replicationFactor)
                 .orElse(1);
-        return cluster.nodes().stream().mapToLong(NodeReport::expectedFreeBytes).sum() / Math.max(1, replicas);
+        return cluster.onePerDisk().stream()
+                        .mapToLong(NodeReport::expectedFreeBytes)
+                        .sum()
+                / Math.max(1, replicas);
     }
 
     /**

@@ -35,7 +35,7 @@ public record StorageClusterStatus(
         @JsonPropertyDescription("Number of Volumes in this cluster.")
         Integer volumes,
 
-        @JsonPropertyDescription("Disk space of all storage nodes together, in bytes.")
+        @JsonPropertyDescription("Disk space of all storage nodes together, in bytes. A shared disk counts once.")
         Long capacityBytes,
 
         @JsonPropertyDescription("Used disk space of all storage nodes together, in bytes.")

@@ -24,9 +24,10 @@ class TrafficHistoryTest {
     void trafficOfOtherServersIsAddedAndOutlivesThem() {
         AtomicLong nowMs = new AtomicLong(Instant.parse("2036-01-01T00:00:00Z").toEpochMilli());
         AtomicLong used = new AtomicLong(1000);
+        // Other programs fill the disks much faster, which is no growth of the cluster.
         VolumeAccess volumes = new VolumeAccess(S3Fixture.plane(), S3Fixture.client()::store, S3Fixture.client()::kv);
-        Function<RateLimiter, TrafficHistory> server =
-                source -> new TrafficHistory(volumes, source, used::get, () -> Instant.ofEpochMilli(nowMs.get()));
+        Function<RateLimiter, TrafficHistory> server = source -> new TrafficHistory(
+                volumes, source, () -> used.get() * 1_000_000, used::get, () -> Instant.ofEpochMilli(nowMs.get()));
         Supplier<RateLimiter> limiter =
                 () -> new RateLimiter(name -> RateLimits.NONE, name -> RateLimits.NONE, new SimpleMeterRegistry());
         for (long latencyMs : List.of(2L, 400L)) {

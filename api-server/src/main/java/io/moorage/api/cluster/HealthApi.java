@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -138,13 +137,9 @@ public final class HealthApi {
     private Map<String, String> publicVolumes(List<ManagedVolume> volumes) {
         Map<String, String> byName = new LinkedHashMap<>();
         for (ManagedVolume volume : volumes) {
-            String name = volume.volume().getSpec().getName();
-            try {
-                Optional.of(policies.publicAccess(name))
-                        .filter(why -> !why.isEmpty())
-                        .ifPresent(why -> byName.put(name, why));
-            } catch (MoorageException e) {
-                // A volume whose settings cannot be read refuses every request.
+            String why = VolumesApi.publicAccess(policies, volume);
+            if (!why.isEmpty()) {
+                byName.put(volume.volume().getSpec().getName(), why);
             }
         }
         return byName;

@@ -122,6 +122,7 @@ public final class NodesApi {
         json.put("zone", info.getZone());
         json.put("capacityBytes", info.getCapacityBytes());
         json.put("freeBytes", info.getFreeBytes());
+        json.put("diskId", info.getDiskId());
         json.put(
                 "startedAt",
                 status.view().reachable()

@@ -3,6 +3,7 @@ package io.moorage.api.cluster;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +76,9 @@ public interface ResourceAccess {
 
     /** Returns empty until Kubernetes has answered. Neither blocks nor throws. */
     Optional<ClusterState> cluster();
+
+    /** Returns what all replicas of all volumes take, as the operator last reported it; empty until that is known. Neither blocks nor throws. */
+    OptionalLong storedBytes();
 
     VolumeResource volume(String name);
 

@@ -40,7 +40,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The traffic of all API servers in the last hour, by minutes, and the growth of the used disk space in the last week.
+ * The traffic of all API servers in the last hour, by minutes, and the growth of the stored data in the last week. The used
+ * space of the disks does not tell that growth: other programs may write there, and logs and compactions come and go.
  *
  * <p>Each server keeps its own minutes in memory. After a minute with traffic it writes them to a record of the volume {@code system}, where
  * the other servers find them, also after it has stopped. So an idle cluster writes nothing, and the records are read only for
@@ -53,11 +54,11 @@ public final class TrafficHistory implements AutoCloseable {
     private static final int MINUTES = 60;
     private static final int MAX_SERVERS = 200;
     private static final int BUSIEST = 10;
-    private static final String SPACE = "used";
+    private static final String SPACE = "stored";
     private static final Duration SPACE_SPAN = Duration.ofDays(7);
 
-    /** A shorter span of time gives no growth rate. */
-    private static final int MIN_GROWTH_MINUTES = 10;
+    /** A shorter span of time gives no growth rate, because one upload would decide it. */
+    private static final int MIN_GROWTH_MINUTES = 60;
 
     /** The present minute is left out while it is shorter, because its rates would be noise. */
     private static final long MIN_PARTIAL_MS = 10_000;
@@ -72,8 +73,8 @@ public final class TrafficHistory implements AutoCloseable {
         }
     }
 
-    /** Used bytes by minute, one for each hour with traffic. */
-    record SpaceSamples(Map<Long, Long> usedBytes) {}
+    /** Stored bytes by minute, one for each hour with traffic. */
+    record SpaceSamples(Map<Long, Long> storedBytes) {}
 
     /** Average rates of one minute. The latencies are null without requests, and the space if it is not known. */
     public record Point(
@@ -86,7 +87,7 @@ public final class TrafficHistory implements AutoCloseable {
             @Nullable Double p99Ms,
             @Nullable Long usedBytes) {}
 
-    /** How fast the used space has grown since a time; negative if it has shrunk. */
+    /** How fast the stored data with all its replicas has grown since a time; negative if it has shrunk. */
     public record Growth(long bytesPerDay, String since) {}
 
     /** The problem says why the figures of other servers may be missing; "" if they are not. */
@@ -102,6 +103,7 @@ public final class TrafficHistory implements AutoCloseable {
     private final String id = UUID.randomUUID().toString();
     private final RateLimiter source;
     private final LongSupplier usedBytes;
+    private final LongSupplier storedBytes;
     private final InstantSource clock;
     private final SystemRecords<ServerTraffic> servers;
     private final SystemRecords<SpaceSamples> spaceRecord;
@@ -115,6 +117,9 @@ public final class TrafficHistory implements AutoCloseable {
 
     @GuardedBy("this")
     private final NavigableMap<Long, Long> space = new TreeMap<>();
+
+    @GuardedBy("this")
+    private final NavigableMap<Long, Long> stored = new TreeMap<>();
 
     @GuardedBy("this")
     private Counts beforeThisMinute = Counts.ZERO;
@@ -132,8 +137,14 @@ public final class TrafficHistory implements AutoCloseable {
             new Others(List.of(), Map.of(), "the records of the other API servers are not read yet");
     private volatile long nextUpkeepMinute;
 
-    /** The used bytes are those of all disks, and 0 while they are not known. */
-    public TrafficHistory(VolumeAccess volumes, RateLimiter source, LongSupplier usedBytes, InstantSource clock) {
+    /** The used bytes are those of all disks, the stored ones those of all replicas of volumes. Each is -1 while it is not known. */
+    public TrafficHistory(
+            VolumeAccess volumes,
+            RateLimiter source,
+            LongSupplier usedBytes,
+            LongSupplier storedBytes,
+            InstantSource clock) {
+        this.storedBytes = storedBytes;
         this.source = source;
         this.usedBytes = usedBytes;
         this.clock = clock;
@@ -171,7 +182,9 @@ public final class TrafficHistory implements AutoCloseable {
         minuteBeganMs = clock.millis();
         minutes.headMap(minute - MINUTES).clear();
         space.headMap(minute - MINUTES).clear();
-        sampleSpace(minute, space);
+        stored.headMap(minute - MINUTES).clear();
+        sample(usedBytes, minute, space);
+        sample(storedBytes, minute, stored);
         if (counts.equals(Counts.ZERO)) {
             return Optional.empty();
         }
@@ -179,10 +192,10 @@ public final class TrafficHistory implements AutoCloseable {
         return Optional.of(own());
     }
 
-    private void sampleSpace(long minute, Map<Long, Long> samples) {
-        long used = usedBytes.getAsLong();
-        if (used > 0) {
-            samples.put(minute, used);
+    private static void sample(LongSupplier source, long minute, Map<Long, Long> samples) {
+        long bytes = source.getAsLong();
+        if (bytes >= 0) {
+            samples.put(minute, bytes);
         }
     }
 
@@ -204,17 +217,17 @@ public final class TrafficHistory implements AutoCloseable {
                 servers.delete(name);
             }
         });
-        Optional<Versioned<SpaceSamples>> stored = spaceRecord.get(SPACE);
+        Optional<Versioned<SpaceSamples>> shared = spaceRecord.get(SPACE);
         NavigableMap<Long, Long> samples =
-                new TreeMap<>(stored.map(found -> found.value().usedBytes()).orElse(Map.of()));
+                new TreeMap<>(shared.map(found -> found.value().storedBytes()).orElse(Map.of()));
         if (samples.tailMap(minute - MINUTES, false).isEmpty()) {
             samples.headMap(minute - SPACE_SPAN.toMinutes()).clear();
-            sampleSpace(minute, samples);
+            sample(storedBytes, minute, samples);
             // If another server has written meanwhile, its sample is as good.
             spaceRecord.put(
                     SPACE,
                     new SpaceSamples(samples),
-                    stored.map(Versioned::version).orElse(0L));
+                    shared.map(Versioned::version).orElse(0L));
         }
         nextUpkeepMinute = minute + MINUTES;
     }
@@ -232,11 +245,14 @@ public final class TrafficHistory implements AutoCloseable {
                 .filter(server -> server.lastMinute() >= now - 1)
                 .toList();
 
-        NavigableMap<Long, Long> used = new TreeMap<>(known.space());
+        NavigableMap<Long, Long> used = new TreeMap<>();
+        NavigableMap<Long, Long> data = new TreeMap<>(known.space());
         List<Point> points = new ArrayList<>();
         synchronized (this) {
             used.putAll(space);
-            sampleSpace(now, used);
+            sample(usedBytes, now, used);
+            data.putAll(stored);
+            sample(storedBytes, now, data);
             for (long minute = now - MINUTES; minute < now; minute++) {
                 points.add(point(minute, sum.getOrDefault(minute, Counts.ZERO), MINUTE_MS, used));
             }
@@ -251,7 +267,7 @@ public final class TrafficHistory implements AutoCloseable {
                 points,
                 busiest(all, ServerTraffic::volumes),
                 busiest(all, ServerTraffic::users),
-                growth(used.tailMap(now - SPACE_SPAN.toMinutes(), true)),
+                growth(data.tailMap(now - SPACE_SPAN.toMinutes(), true)),
                 known.problem());
     }
 
@@ -282,7 +298,7 @@ public final class TrafficHistory implements AutoCloseable {
                         .flatMap(name -> servers.get(name).stream())
                         .map(Versioned::value)
                         .toList(),
-                spaceRecord.get(SPACE).map(found -> found.value().usedBytes()).orElse(Map.of()),
+                spaceRecord.get(SPACE).map(found -> found.value().storedBytes()).orElse(Map.of()),
                 "");
     }
 

@@ -12,9 +12,11 @@ import io.moorage.api.errors.Problem;
 import io.moorage.api.history.StateSelector;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Permission;
+import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.volumes.AuthorizedVolumes;
+import io.moorage.client.MoorageException;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.NumberText;
 import io.moorage.protocol.config.WholeNumbers;
@@ -41,8 +43,10 @@ import java.util.Optional;
 public final class VolumesApi {
     private final ControlPlane plane;
     private final AuthorizedVolumes sources;
+    private final Policies policies;
 
-    public VolumesApi(AuthorizedVolumes sources) {
+    public VolumesApi(AuthorizedVolumes sources, Policies policies) {
+        this.policies = policies;
         this.plane = sources.volumes().plane();
         this.sources = sources;
     }
@@ -150,7 +154,7 @@ public final class VolumesApi {
                         volumes.stream()
                                 .filter(volume -> exchange.authorizer()
                                         .sees(volume.volume().getSpec().getName()))
-                                .map(VolumesApi::json)
+                                .map(this::jsonWithAccess)
                                 .toList()));
     }
 
@@ -206,7 +210,23 @@ public final class VolumesApi {
         }
         Optional<ManagedVolume> status =
                 exchange.waitTime().map(wait -> plane.volume(name, wait)).orElseGet(() -> plane.volume(name));
-        exchange.json(200, json(status.orElseThrow(() -> missing(name))));
+        exchange.json(200, jsonWithAccess(status.orElseThrow(() -> missing(name))));
+    }
+
+    private Map<String, Object> jsonWithAccess(ManagedVolume volume) {
+        Map<String, Object> json = json(volume);
+        json.put("publicAccess", publicAccess(policies, volume));
+        return json;
+    }
+
+    /** Returns what opens a volume to everybody; "" if nothing does. */
+    static String publicAccess(Policies policies, ManagedVolume volume) {
+        try {
+            return policies.publicAccess(volume.volume().getSpec().getName());
+        } catch (MoorageException e) {
+            // A volume whose settings cannot be read refuses every request.
+            return "";
+        }
     }
 
     /** Changes the fields that the body has. */

@@ -34,6 +34,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -89,6 +90,18 @@ final class KubernetesResources implements ResourceAccess {
                                     .isEmpty(),
                     !hasOperatorsRole || Boolean.TRUE.equals(api.manageUsers()));
         });
+    }
+
+    /** Counts erasure-coded bytes as copies, as which they are first written. */
+    @Override
+    public OptionalLong storedBytes() {
+        return watch.volumesKnown()
+                ? OptionalLong.of(PromisedSpace.totalBytes(
+                        watch.volumes().stream().filter(volume -> !MoorageResource.isUnreadable(volume)),
+                        volume -> Optional.ofNullable(volume.getStatus())
+                                .map(VolumeStatus::usedBytes)
+                                .orElse(0L)))
+                : OptionalLong.empty();
     }
 
     /** Reads the JSON itself, which may have fields of a later release. */

@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,6 +64,16 @@ public final class ClusterSnapshot {
     /** The reports of all nodes, in the order in which they are configured. */
     public List<NodeReport> nodes() {
         return nodes;
+    }
+
+    /** The nodes that answered, and of those that share a disk only the first. Sums of disk space go over these. */
+    public List<NodeReport> onePerDisk() {
+        Set<String> seen = new HashSet<>();
+        return nodes().stream()
+                .filter(node -> node.info()
+                        .filter(info -> info.getDiskId().isEmpty() || seen.add(info.getDiskId()))
+                        .isPresent())
+                .toList();
     }
 
     /** Ids of members that do not answer, and for how long they have not; empty if the caller does not track that. */

@@ -38,6 +38,23 @@ class ClusterSnapshotTest {
     }
 
     @Test
+    void aSharedDiskCountsOnceAndAnUnknownOneForEachNode() {
+        List<NodeReport> nodes = new ArrayList<>();
+        for (String disk : List.of("a", "a", "b", "", "")) {
+            String name = "n" + nodes.size();
+            nodes.add(new NodeReport(
+                    name,
+                    Optional.of(
+                            NodeInfo.newBuilder().setId(name).setDiskId(disk).build()),
+                    List.of(),
+                    ""));
+        }
+        assertThat(new ClusterSnapshot(nodes).onePerDisk())
+                .extracting(NodeReport::address)
+                .containsExactly("n0", "n2", "n3", "n4");
+    }
+
+    @Test
     void problemOfAGroupNamesTheFirstReplicaThatIsNotUpToDate() {
         assertThat(group(leader(), replica()).problem(2)).isEmpty();
         assertThat(group(leader(), replica()).problem(3)).contains("it has 2 of 3 replicas");

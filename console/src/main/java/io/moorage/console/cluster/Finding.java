@@ -69,6 +69,14 @@ public record Finding(boolean isOutage, String what, String remedy, String alert
                     "Raise spec.storage.size, add a node, or delete files and snapshots.",
                     "MoorageDiskFull"));
         }
+        health.nodes().stream()
+                .filter(node -> node.state().equals("Stopping"))
+                .limit(MAX_NAMES)
+                .forEach(node -> findings.add(new Finding(
+                        false,
+                        "storage node " + node.name() + " is stopping",
+                        "Until it is back, its groups tolerate one failure less.",
+                        "MoorageReplicasLost")));
         List<String> silent = health.nodes().stream()
                 .filter(node -> !node.answers())
                 .map(ListedNode::name)

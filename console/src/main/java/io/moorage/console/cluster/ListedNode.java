@@ -6,6 +6,7 @@ import org.jspecify.annotations.NullMarked;
  * A storage node as the REST API shows it.
  *
  * @param maintenance none, cordoned, draining or drained
+ * @param diskId equal for nodes that share a disk; "" if it is not known
  */
 @NullMarked
 public record ListedNode(
@@ -15,7 +16,8 @@ public record ListedNode(
         String zone,
         String version,
         long capacityBytes,
-        long freeBytes) {
+        long freeBytes,
+        String diskId) {
     public boolean answers() {
         return !state.equals("Unreachable");
     }

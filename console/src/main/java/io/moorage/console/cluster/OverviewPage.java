@@ -7,11 +7,11 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.console.volumes.ListedVolume;
 import io.moorage.console.web.ApiCalls;
 import io.moorage.console.web.Visit;
-import io.moorage.console.web.Words;
 import io.moorage.protocol.Reasons;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -23,9 +23,6 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public record OverviewPage(
         Health health, ClusterState cluster, TrafficHistory.Overview traffic, List<JobRow> jobs, String jobsProblem) {
-    /** Beyond this, the forecast says no more than "a long time". */
-    private static final long MAX_DAYS = 365;
-
     /** The answer of GET /storage/health. */
     public record Health(
             String status, String reason, String rebalancing, List<ListedVolume> volumes, List<ListedNode> nodes) {}
@@ -67,7 +64,8 @@ public record OverviewPage(
     }
 
     public List<Finding> findings() {
-        return Finding.of(health, cluster.conditions(), jobs);
+        return Stream.concat(Finding.of(health, cluster.conditions(), jobs).stream(), forecast().finding().stream())
+                .toList();
     }
 
     public long storedBytes() {
@@ -88,19 +86,20 @@ public record OverviewPage(
                 .count();
     }
 
-    /** Returns how long the free space lasts at the present growth. */
-    public String untilFull() {
-        TrafficHistory.Growth growth = traffic.growth();
-        if (growth == null) {
-            return "Measuring";
-        }
-        if (growth.bytesPerDay() <= 0) {
-            return "Not growing";
-        }
-        double days = (cluster.capacityBytes() - cluster.usedBytes()) / (double) growth.bytesPerDay();
-        return days > MAX_DAYS
-                ? "Over a year"
-                : Words.span(Math.round(days * Duration.ofDays(1).toSeconds()));
+    public Forecast forecast() {
+        return new Forecast(
+                cluster,
+                traffic.growth(),
+                health.nodes().stream().anyMatch(node -> node.state().equals("Full")));
+    }
+
+    /** Whether several nodes store on the same disk. */
+    public boolean hasSharedDisk() {
+        List<String> disks = health.nodes().stream()
+                .map(ListedNode::diskId)
+                .filter(id -> !id.isEmpty())
+                .toList();
+        return Set.copyOf(disks).size() < disks.size();
     }
 
     /** Returns the points of the plots, for the script. */

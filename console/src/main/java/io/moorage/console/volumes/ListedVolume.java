@@ -25,7 +25,8 @@ public record ListedVolume(
         @Nullable EncryptionState encryption,
         @Nullable String createdAt,
         Usage usage,
-        State status) {
+        State status,
+        @Nullable String publicAccess) {
     /** 0 = no limit. */
     public record Quota(long bytes, long entries) {}
 
@@ -46,6 +47,11 @@ public record ListedVolume(
 
     public static List<ListedVolume> all(Visit visit) throws IOException {
         return visit.api().items("/storage/volumes", ListedVolume.class);
+    }
+
+    /** Whether requests without credentials can reach some of it. */
+    public boolean isPublic() {
+        return publicAccess != null && !publicAccess.isEmpty();
     }
 
     public boolean keepsVersions() {

@@ -84,8 +84,15 @@ public final class Words {
         return switch (state.toLowerCase(Locale.ROOT)) {
             case "ready", "active", "primary", "added", "done" -> "good";
             case "unavailable", "unreachable", "failed", "damaged", "full", "removed", "fenced" -> "bad";
-            case "degraded", "retrying", "catching-up", "suspended", "changed", "cordoned", "draining", "locked" ->
-                "warn";
+            case "degraded",
+                    "retrying",
+                    "catching-up",
+                    "suspended",
+                    "changed",
+                    "cordoned",
+                    "draining",
+                    "locked",
+                    "public" -> "warn";
             default -> "plain";
         };
     }

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.admin.control.ManagedVolume.EncryptionState;
 import io.moorage.api.cluster.ResourceAccess.ClusterCondition;
+import io.moorage.api.cluster.ResourceAccess.ClusterState;
+import io.moorage.api.cluster.TrafficHistory.Growth;
+import io.moorage.api.cluster.TrafficHistory.Overview;
 import io.moorage.console.cluster.OverviewPage.Health;
 import io.moorage.console.cluster.OverviewPage.JobRow;
 import io.moorage.console.volumes.ListedVolume;
@@ -28,11 +31,12 @@ class FindingTest {
                 encryption,
                 null,
                 new ListedVolume.Usage(0, 0, 0, 0, 0),
-                new ListedVolume.State(phase, "why", List.of()));
+                new ListedVolume.State(phase, "why", List.of()),
+                "");
     }
 
     private static ListedNode node(String name, String state) {
-        return new ListedNode(name, state, "none", "", "1", 100, 1);
+        return new ListedNode(name, state, "none", "", "1", 100, 1, "disk");
     }
 
     @Test
@@ -47,6 +51,34 @@ class FindingTest {
                         health, List.of(new ClusterCondition("Degraded", "True", "NodesSilent", "n0")), List.of()))
                 .extracting(Finding::what)
                 .containsExactly("storage node n0 does not answer");
+    }
+
+    private static OverviewPage overview(String nodeState, long freeBytes, long bytesPerDay) {
+        return new OverviewPage(
+                new Health("Ready", "", "", List.of(), List.of(node("n0", nodeState), node("n1", "Ready"))),
+                new ClusterState("main", "storage", List.of(), 2 * freeBytes, freeBytes, true, false),
+                new Overview(List.of(), List.of(), List.of(), new Growth(bytesPerDay, "2026-01-01T00:00:00Z"), ""),
+                List.of(),
+                "");
+    }
+
+    @Test
+    void theHeadlineAgreesWithTheTiles() {
+        OverviewPage filling = overview("Ready", 1000, 6000);
+        assertThat(filling.forecast().untilFull()).isEqualTo("4 h");
+        assertThat(filling.findings())
+                .extracting(Finding::what)
+                .containsExactly("at the present growth, the disks are full in 4 h");
+        assertThat(filling.hasSharedDisk()).isTrue();
+
+        OverviewPage quiet = overview("Ready", 1L << 40, 71 << 10);
+        assertThat(quiet.forecast().untilFull()).isEqualTo("Over a year");
+        assertThat(quiet.findings()).isEmpty();
+
+        OverviewPage full = overview("Full", 1000, 0);
+        assertThat(full.forecast().untilFull()).isEqualTo("Full");
+        assertThat(full.findings()).extracting(Finding::alert).containsExactly("MoorageDiskFull");
+        assertThat(overview("Stopping", 1000, 0).findings()).hasSize(1);
     }
 
     @Test

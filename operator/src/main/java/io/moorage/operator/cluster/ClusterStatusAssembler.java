@@ -85,8 +85,11 @@ final class ClusterStatusAssembler {
         int ready = (int) nodes.stream()
                 .filter(node -> node.state().equals("Ready") || node.state().equals("Cordoned"))
                 .count();
-        long capacity = sum(nodes, NodeStatus::capacityBytes);
-        long used = capacity - sum(nodes, NodeStatus::freeBytes);
+        List<NodeStatus> disks = round.snapshot.onePerDisk().stream()
+                .map(report -> nodes.get(round.snapshot.nodes().indexOf(report)))
+                .toList();
+        long capacity = sum(disks, NodeStatus::capacityBytes);
+        long used = capacity - sum(disks, NodeStatus::freeBytes);
         return StorageClusterStatusBuilder.builder()
                 .observedGeneration(cluster.getMetadata().getGeneration())
                 .conditions(ClusterConditions.conditions(round, nodes, api, paused))

@@ -40,6 +40,9 @@ public final class DiskSpace {
 
     private volatile boolean full;
 
+    /** Null until it is asked for. */
+    private String diskId;
+
     public DiskSpace(StorageDirectory directory, NodeConfig.Storage limits) throws IOException {
         this.directory = directory;
         this.limits = limits;
@@ -106,6 +109,14 @@ public final class DiskSpace {
 
     public long freeBytes() {
         return free.get();
+    }
+
+    /** Returns the {@link DiskIdentity}. */
+    public synchronized String diskId(String host) {
+        if (diskId == null) {
+            diskId = DiskIdentity.of(directory.root(), host);
+        }
+        return diskId;
     }
 
     public long capacityBytes() {

@@ -111,6 +111,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
                 .setRaftAddress(network.host() + ":" + network.raftPort())
                 .setCapacityBytes(space.capacityBytes())
                 .setFreeBytes(space.freeBytes())
+                .setDiskId(space.diskId(network.host()))
                 .setStartedAtMs(startedAtMs)
                 .setZone(config.node().zone())
                 .setState(

@@ -1,0 +1,67 @@
+package io.moorage.console.cluster;
+
+import io.moorage.api.cluster.ResourceAccess.ClusterState;
+import io.moorage.api.cluster.TrafficHistory.Growth;
+import io.moorage.console.web.Words;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How long the free space lasts at the present growth. Both the tile and the headline of the overview come from it.
+ *
+ * @param growth null while it is being measured
+ * @param isFull whether a node refuses new data already
+ */
+@NullMarked
+public record Forecast(ClusterState cluster, @Nullable Growth growth, boolean isFull) {
+    /** As for the alert MoorageDiskFillsUp. */
+    private static final Duration WARN_WITHIN = Duration.ofDays(4);
+
+    /** Beyond this, the forecast says no more than "a long time". */
+    private static final Duration HORIZON = Duration.ofDays(365);
+
+    private Optional<Duration> timeLeft() {
+        if (isFull || growth == null || growth.bytesPerDay() <= 0 || cluster.capacityBytes() == 0) {
+            return Optional.empty();
+        }
+        double days = (cluster.capacityBytes() - cluster.usedBytes()) / (double) growth.bytesPerDay();
+        return Optional.of(
+                Duration.ofSeconds(Math.round(days * Duration.ofDays(1).toSeconds())));
+    }
+
+    public String untilFull() {
+        if (isFull) {
+            return "Full";
+        }
+        if (growth == null || cluster.capacityBytes() == 0) {
+            return "Measuring";
+        }
+        return timeLeft()
+                .map(left -> left.compareTo(HORIZON) > 0 ? "Over a year" : Words.span(left.toSeconds()))
+                .orElse("Not growing");
+    }
+
+    /** Says what {@link #untilFull} rests on. */
+    public String basis() {
+        if (isFull) {
+            return "A node refuses new data";
+        }
+        if (growth == null) {
+            return "A forecast needs an hour";
+        }
+        return "Data grew by " + Words.bytes(Math.max(0, growth.bytesPerDay())) + " a day in the last "
+                + Words.ago(growth.since()).replace(" ago", "");
+    }
+
+    Optional<Finding> finding() {
+        return timeLeft()
+                .filter(left -> left.compareTo(WARN_WITHIN) < 0)
+                .map(left -> new Finding(
+                        false,
+                        "at the present growth, the disks are full in " + untilFull(),
+                        "Raise spec.storage.size or add a node, unless the growth will end before that.",
+                        "MoorageDiskFillsUp"));
+    }
+}
