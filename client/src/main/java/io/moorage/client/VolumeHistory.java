@@ -56,8 +56,14 @@ public final class VolumeHistory {
      *
      * @param path a file, a directory that ends with "/", or "" for the whole volume
      * @param undoSnapshot name for a new snapshot of the state before the restore
+     * @param allowMissing whether a path that the state lacks is removed, as an undo needs it
      */
-    public record RestoreOptions(long version, String path, String undoSnapshot) {}
+    public record RestoreOptions(long version, String path, String undoSnapshot, boolean allowMissing) {
+        /** For a path that the state must have. */
+        public RestoreOptions(long version, String path, String undoSnapshot) {
+            this(version, path, undoSnapshot, false);
+        }
+    }
 
     private final VolumeStore store;
     private final VolumeRef volume;
@@ -184,12 +190,13 @@ public final class VolumeHistory {
      * Blocks until the restore has ended. One that is too large for one command is carried out by the group, also if this client dies.
      *
      * @param call without an idempotency key; its deadline applies to each request to the group
-     * @throws MoorageException NOT_FOUND if the state lacks the path; COMPACTED, QUOTA_EXCEEDED, LOCKED
+     * @throws MoorageException NOT_FOUND if the state lacks a path that it must have; COMPACTED, QUOTA_EXCEEDED, LOCKED
      */
     public RestoreResult restore(RestoreOptions options, CallOptions call) {
         checkNewName(options.undoSnapshot, call);
         // Restoring such a path would only delete it, which is more likely a mistake than the intention.
-        if (!options.path.isEmpty()
+        if (!options.allowMissing
+                && !options.path.isEmpty()
                 && store.stat(options.path, call.withAsOfVersion(options.version))
                         .isEmpty()) {
             throw new MoorageException(

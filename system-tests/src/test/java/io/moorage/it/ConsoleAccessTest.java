@@ -54,7 +54,7 @@ class ConsoleAccessTest {
     /** What every user may use; the answers show only what the user may see. */
     private static final Set<String> FOR_ALL_USERS = Set.of("GET ", "GET volumes", "POST sign-out");
 
-    private record Login(String cookie, String csrfToken) {}
+    record Login(String cookie, String csrfToken) {}
 
     private static Login admin;
     private static Login bob;
@@ -83,15 +83,14 @@ class ConsoleAccessTest {
         bob = signIn(S3Fixture.bob());
     }
 
-    private static HttpResponse<String> send(String method, String target, String form, String... headers)
-            throws Exception {
+    static HttpResponse<String> send(String method, String target, String form, String... headers) throws Exception {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(S3Fixture.api() + target))
                 .method(method, BodyPublishers.ofString(form));
         return RestClient.HTTP.send(
                 (headers.length == 0 ? request : request.headers(headers)).build(), BodyHandlers.ofString());
     }
 
-    private static HttpResponse<String> send(Login login, String method, String page, String form) throws Exception {
+    static HttpResponse<String> send(Login login, String method, String page, String form) throws Exception {
         return send(method, "/console/" + page, form, "Cookie", login.cookie(), "X-CSRF-Token", login.csrfToken());
     }
 
@@ -109,7 +108,7 @@ class ConsoleAccessTest {
         return send(route.method(), "/console/" + route.name() + "?" + query, "", headers);
     }
 
-    private static Login signIn(AccessKey key) throws Exception {
+    static Login signIn(AccessKey key) throws Exception {
         HttpResponse<String> response =
                 send("POST", "/console/sign-in", "key=" + key.id() + "&secret=" + PercentCoding.encode(key.secret()));
         String cookie = response.headers().firstValue("Set-Cookie").orElseThrow();
@@ -120,7 +119,7 @@ class ConsoleAccessTest {
                 find(send("GET", "/console/volumes", "", "Cookie", cookie), "name=\"csrf-token\" content=\"([^\"]+)"));
     }
 
-    private static String find(HttpResponse<String> response, String pattern) {
+    static String find(HttpResponse<String> response, String pattern) {
         return Pattern.compile(pattern)
                 .matcher(response.body())
                 .results()
@@ -181,8 +180,9 @@ class ConsoleAccessTest {
     @ParameterizedTest
     @MethodSource("routes")
     void usersWithoutRightsDoNotLearnWhatExists(ConsoleRoute route) throws Exception {
-        HttpResponse<String> existing = send(route, true, "Cookie", bob.cookie(), "X-CSRF-Token", bob.csrfToken());
-        HttpResponse<String> absent = send(route, false, "Cookie", bob.cookie(), "X-CSRF-Token", bob.csrfToken());
+        Login login = route.name().equals("sign-out") ? signIn(S3Fixture.bob()) : bob;
+        HttpResponse<String> existing = send(route, true, "Cookie", login.cookie(), "X-CSRF-Token", login.csrfToken());
+        HttpResponse<String> absent = send(route, false, "Cookie", login.cookie(), "X-CSRF-Token", login.csrfToken());
         if (FOR_ALL_USERS.contains(line(route))) {
             assertThat(existing.statusCode()).isIn(200, 303);
             assertThat(existing.body()).doesNotContain(VOLUME);
@@ -246,7 +246,7 @@ class ConsoleAccessTest {
 
     /** The second server shares the session keys, so the logins of the first one hold there. */
     @Test
-    void theDataPortOffersNoAdministration() throws Exception {
+    void aSecondServerKnowsSignOutsAndHasNoAdministrationOnItsDataPort() throws Exception {
         int dataPort = FreePorts.one();
         int administrationPort = FreePorts.one();
         ApiConfig config = new ApiConfig(
@@ -276,21 +276,30 @@ class ConsoleAccessTest {
                 plane.tokenVerifier())) {
             server.start();
             for (String page : List.of("nodes", "users", "manifest?volume=" + VOLUME)) {
-                assertThat(getAt(dataPort, page).statusCode()).as(page).isIn(404, 405);
-                assertThat(getAt(administrationPort, page).statusCode())
+                assertThat(getAt(admin, dataPort, page).statusCode()).as(page).isIn(404, 405);
+                assertThat(getAt(admin, administrationPort, page).statusCode())
                         .as(page)
                         .isEqualTo(200);
             }
-            assertThat(getAt(dataPort, "files?volume=" + VOLUME).body())
+            assertThat(getAt(admin, dataPort, "files?volume=" + VOLUME).body())
                     .contains("secrets/", "This port serves only data")
                     .doesNotContain("Nodes");
+
+            Login copied = signIn(TestUsers.ADMIN);
+            assertThat(getAt(copied, dataPort, "volumes").statusCode()).isEqualTo(200);
+            assertThat(send(copied, "POST", "sign-out", "").statusCode()).isEqualTo(303);
+            assertThat(getAt(copied, dataPort, "volumes").statusCode()).isEqualTo(401);
+            assertThat(send(copied, "GET", "volumes", "").statusCode()).isEqualTo(401);
+            assertThat(getAt(admin, dataPort, "volumes").statusCode())
+                    .as("another login of the user")
+                    .isEqualTo(200);
         }
     }
 
-    private static HttpResponse<String> getAt(int port, String page) throws Exception {
+    private static HttpResponse<String> getAt(Login login, int port, String page) throws Exception {
         HttpRequest.Builder request = HttpRequest.newBuilder(
                         URI.create("http://127.0.0.1:" + port + "/console/" + page))
-                .header("Cookie", admin.cookie().replaceFirst("\\d+=", port + "="));
+                .header("Cookie", login.cookie().replaceFirst("\\d+=", port + "="));
         return RestClient.HTTP.send(request.build(), BodyHandlers.ofString());
     }
 

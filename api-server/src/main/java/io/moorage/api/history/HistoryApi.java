@@ -20,7 +20,7 @@ public final class HistoryApi {
     private final AuthorizedVolumes volumes;
 
     /** The fields are those of {@link VolumeHistory.RestoreOptions}; only {@code from} is required. */
-    record RestoreBody(String from, String path, String undoSnapshot) {}
+    record RestoreBody(String from, String path, String undoSnapshot, Boolean allowMissing) {}
 
     public HistoryApi(AuthorizedVolumes volumes) {
         this.volumes = volumes;
@@ -63,7 +63,8 @@ public final class HistoryApi {
         VolumeHistory.RestoreOptions options = new VolumeHistory.RestoreOptions(
                 new StateSelector(volumes, exchange, volume).version("from", body.from()),
                 path,
-                body.undoSnapshot() == null ? "before-restore-" + SnapshotsApi.nameOfNow() : body.undoSnapshot());
+                body.undoSnapshot() == null ? "before-restore-" + SnapshotsApi.nameOfNow() : body.undoSnapshot(),
+                Boolean.TRUE.equals(body.allowMissing()));
         RestoreResult result = volumes.history(exchange, volume).restore(options, exchange.callOptions());
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("added", result.getAdded());

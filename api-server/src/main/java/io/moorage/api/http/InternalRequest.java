@@ -32,6 +32,7 @@ import org.slf4j.MDC;
 @NullMarked
 public final class InternalRequest extends HttpServletRequestWrapper {
     private static final String SENDER = "io.moorage.sender";
+    private static final String EDIT = "io.moorage.edit";
     private static final List<String> CLIENT_HEADERS =
             List.of("Forwarded", "X-Forwarded-For", "X-Forwarded-Proto", "User-Agent", "Referer");
 
@@ -61,6 +62,17 @@ public final class InternalRequest extends HttpServletRequestWrapper {
     /** Returns who sends a request; empty if it came from the network. */
     public static Optional<Principal> senderOf(HttpExchange exchange) {
         return Optional.ofNullable((Principal) exchange.context().req().getAttribute(SENDER));
+    }
+
+    /** Marks a PutObject or CopyObject as a change of the present object, which keeps what S3 would reset. */
+    public InternalRequest asEdit() {
+        attributes.put(EDIT, true);
+        return this;
+    }
+
+    /** Whether a request is marked by {@link #asEdit}. */
+    public static boolean isEdit(HttpExchange exchange) {
+        return exchange.context().req().getAttribute(EDIT) != null;
     }
 
     /** Sets a header. Like Jetty, the request has one character for each byte of its UTF-8. */

@@ -19,22 +19,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Changes of a file. They use S3, which keeps its stored headers and its encryption, and applies the volume's Object Lock. Text and metadata are
+ * Changes of a file. They are S3 requests that keep everything else of the object ({@link InternalRequest#asEdit}). Text and metadata are
  * written only if the file still has the version that the page showed.
  */
 @NullMarked
 public final class FileEdits {
-    /** Headers of HeadObject that mean the same in PutObject and CopyObject. */
-    private static final List<String> KEPT_HEADERS = List.of(
-            "Cache-Control",
-            "Content-Disposition",
-            "Content-Encoding",
-            "Content-Language",
-            "Expires",
-            "x-amz-storage-class",
-            "x-amz-website-redirect-location",
-            "x-amz-server-side-encryption",
-            "x-amz-server-side-encryption-aws-kms-key-id");
+    /** Headers of HeadObject that choose the same encryption in PutObject and CopyObject. */
+    private static final List<String> KEPT_HEADERS =
+            List.of("x-amz-server-side-encryption", "x-amz-server-side-encryption-aws-kms-key-id");
 
     /** A token of RFC 9110, because metadata travels in headers. */
     private static final Pattern METADATA_NAME = Pattern.compile("[\\w!#$%&'*+.^`|~-]+");
@@ -46,13 +38,11 @@ public final class FileEdits {
         String lines = visit.param("text").replace("\r\n", "\n");
         InternalRequest put = visit.api()
                 .request("PUT", file.s3())
+                .asEdit()
                 .body((visit.fields().has("crlf") ? lines.replace("\n", "\r\n") : lines)
                         .getBytes(StandardCharsets.UTF_8));
         FileFacts facts = replaceUnchanged(visit, file, put);
-        FilePage.tags(visit, file)
-                .filter(tags -> tags.size() > 0)
-                .ifPresent(tags -> put.header("x-amz-tagging", tags.toHeader()));
-        write(visit, put, facts.type(), facts.metadata());
+        write(visit, put);
         return Outcome.done(
                 file.page(),
                 "Saved " + Words.name(file.name()) + ".",
@@ -71,7 +61,9 @@ public final class FileEdits {
         String type = visit.required("type").strip();
         InternalRequest copy = copy(visit, file, "").header("x-amz-metadata-directive", "REPLACE");
         replaceUnchanged(visit, file, copy);
-        write(visit, copy, type, metadata);
+        copy.header("Content-Type", type);
+        metadata.forEach((name, value) -> copy.header("x-amz-meta-" + name, value));
+        write(visit, copy);
         return Outcome.done(
                 file.page(),
                 "The metadata is saved.",
@@ -119,6 +111,7 @@ public final class FileEdits {
     private static InternalRequest copy(Visit visit, FileAddress file, String version) {
         return visit.api()
                 .request("PUT", file.s3())
+                .asEdit()
                 .header(
                         "x-amz-copy-source",
                         Href.to(PercentCoding.encodePath(file.volume() + "/" + file.path()), "versionId", version))
@@ -155,10 +148,7 @@ public final class FileEdits {
         return present;
     }
 
-    private static void write(Visit visit, InternalRequest write, String type, Map<String, String> metadata)
-            throws IOException {
-        write.header("Content-Type", type);
-        metadata.forEach((name, value) -> write.header("x-amz-meta-" + name, value));
+    private static void write(Visit visit, InternalRequest write) throws IOException {
         try {
             visit.api().call(write);
         } catch (Problem e) {

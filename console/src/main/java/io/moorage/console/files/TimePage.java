@@ -166,8 +166,16 @@ public record TimePage(
                 .send(
                         "POST",
                         Href.volume(source.volume()) + "/restore",
-                        Map.of("from", source.state(), "path", source.path()));
-        String command = ShellLine.of("moorage snapshot restore", source.text());
+                        Map.of("from", source.state(), "path", source.path(), "allowMissing", true));
+        // "moorage snapshot restore" refuses a path that the state lacks.
+        boolean wasMissing = !source.path().isEmpty()
+                && result.path("removed").asLong() > 0
+                && visit.api().find(visit.api().request("HEAD", source.rest())).isEmpty();
+        String command = wasMissing
+                ? ShellLine.of(
+                        source.isDirectory() ? "moorage rm -r" : "moorage rm",
+                        source.withState("").text())
+                : ShellLine.of("moorage snapshot restore", source.text());
         if (!result.hasNonNull("undoSnapshot")) {
             return Outcome.done(shown.href("time"), "Nothing differs, so nothing was restored.", command);
         }

@@ -88,10 +88,13 @@ public final class ObjectCopies {
                             + " object's metadata, storage class, website redirect location or encryption attributes.");
         }
         checkSize(original.size());
-        NewObject object = merge(original, requested, replaceMetadata, replaceTags)
-                .with(acls.ofNewObject(exchange, bucket).attributes())
+        NewObject merged = merge(original, requested, replaceMetadata, replaceTags);
+        Optional<EditedObject> edited = EditedObject.of(exchange, bucket, Optional.of(original));
+        NewObject object = edited.map(present -> present.asCopyOf(original, merged))
+                .orElseGet(() -> merged.with(acls.ofNewObject(exchange, bucket).attributes()))
                 .with(List.of(StoredObject.item(StoredObject.ORIGIN, "Copy")));
-        ObjectLock lock = ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket);
+        ObjectLock usualLock = ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket);
+        ObjectLock lock = edited.map(present -> present.lock(usualLock)).orElse(usualLock);
         WriteTarget target =
                 WriteTarget.of(exchange, bucket, original.size() > 0 || ObjectWrites.needsFile(exchange, lock));
         boolean sharesExtents = bucket.name().equals(source.bucket().name())

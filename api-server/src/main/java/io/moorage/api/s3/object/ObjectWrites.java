@@ -20,6 +20,7 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
 import java.io.IOException;
 import java.util.List;
@@ -45,11 +46,13 @@ public final class ObjectWrites {
     public void put(S3Exchange exchange, Bucket bucket) throws IOException {
         NewObject asked = NewObject.of(exchange.headers());
         Acl acl = acls.ofNewObject(exchange, bucket);
-        NewObject object = asked.with(acl.attributes());
+        Optional<EditedObject> edited = EditedObject.of(exchange, bucket, Optional.empty());
+        NewObject object = edited.map(EditedObject::withNewContent).orElseGet(() -> asked.with(acl.attributes()));
         Optional<Encryptor> encryptor =
                 encryption.forObject(exchange.headers(), bucket.defaultEncryption(), bucket::storeFormat);
-        ObjectLock lock = ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket);
-        UploadBody body = exchange.body(Optional.empty());
+        ObjectLock usualLock = ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket);
+        ObjectLock lock = edited.map(present -> present.lock(usualLock)).orElse(usualLock);
+        UploadBody body = exchange.body(edited.flatMap(EditedObject::checksumAlgorithm));
         checkLength(exchange, body);
         Optional<String> offset = exchange.header(OFFSET);
         if (offset.isPresent()) {
@@ -75,9 +78,11 @@ public final class ObjectWrites {
         }
         // Clients create a "directory" by uploading an empty object whose key ends with a slash.
         WriteTarget target = WriteTarget.of(exchange, bucket, body.length() != 0 || needsFile(exchange, lock));
+        UploadedContent content = new UploadedContent(body, encryptor);
+        PosixFields posix = edited.map(EditedObject::posix).orElse(PosixFields.getDefaultInstance());
         StoredObject stored = target.write(() -> target.isDirectory()
                 ? target.putDirectory(object, ContentFacts.of(body.digests()))
-                : putFile(target, object, new UploadedContent(body, encryptor), lock));
+                : putFile(target, object, content, lock, content::digests, posix));
         if (!target.isDirectory()) {
             encryptor.ifPresent(used -> used.responseHeaders().forEach(exchange::setHeader));
         }
@@ -93,11 +98,6 @@ public final class ObjectWrites {
                 || CustomerKey.ofObject(exchange.headers()).isPresent();
     }
 
-    static Entry putFile(WriteTarget target, NewObject object, UploadedContent content, ObjectLock lock)
-            throws IOException {
-        return putFile(target, object, content, lock, content::digests);
-    }
-
     /** @param digests called after the last byte; an exception discards the upload */
     static Entry putFile(
             WriteTarget target,
@@ -105,6 +105,17 @@ public final class ObjectWrites {
             UploadedContent content,
             ObjectLock lock,
             Supplier<List<Digest>> digests)
+            throws IOException {
+        return putFile(target, object, content, lock, digests, PosixFields.getDefaultInstance());
+    }
+
+    private static Entry putFile(
+            WriteTarget target,
+            NewObject object,
+            UploadedContent content,
+            ObjectLock lock,
+            Supplier<List<Digest>> digests,
+            PosixFields posix)
             throws IOException {
         PutOptions options = new PutOptions(
                         target.entryKey(),
@@ -114,7 +125,8 @@ public final class ObjectWrites {
                         digests,
                         () -> content.attributes(object.attributes(content.facts())),
                         lock)
-                .withKeyName(UploadedContent.keyName(content.encryptor()));
+                .withKeyName(UploadedContent.keyName(content.encryptor()))
+                .withPosix(posix);
         return target.bucket()
                 .store()
                 .put(
