@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The console on a real Kubernetes: logins across two API servers, the two ports, spec.api.manageUsers and spec.api.console.
+# The console on a real Kubernetes: logins across two API servers, the two ports, client secrets, spec.api.manageUsers and spec.api.console.
 #
 # common.sh says what it needs, and has more settings.
 set -euo pipefail
@@ -59,10 +59,28 @@ change '"api":{"manageUsers":true}'
 wait_for 60 "API servers may create users" may_create_users yes
 shows AWS_SECRET_ACCESS_KEY "$other" 8001 "${create[@]}" || die "the console shows no key: $(cat "$work/page")"
 shows "has a new key" "$one" 8001 "user-key?user=ann" --request POST || die "the key is not replaced: $(cat "$work/page")"
+shows "The former one has ended" "$one" 8001 "user-key?user=ann" --data revoke=on || die "the key is not revoked: $(cat "$work/page")"
+equal "the former key" "$(k get storageuser ann --output 'jsonpath={.status.formerAccessKeyId}')" ""
 for fields in 'clusterRef: {name: other}' 'clusterRef: {name: main}, importKeyFrom: {name: client}'; do
   if user denied "$fields" | as_api_server create --filename - >/dev/null 2>&1; then die "an API server may create a user with $fields"; fi
 done
 shows "User ann is deleted" "$one" 8001 "user-delete?user=ann" --data confirm=ann || die "the user is not deleted: $(cat "$work/page")"
+
+step "API servers may read the client secret that the StorageCluster names"
+may_read_client_secret() { is "$(as_api_server auth can-i get secret/login || true)" "$1"; }
+may_read_client_secret no || die "API servers may read a Secret that nothing names"
+change '"api":{"oidc":[{"issuer":"https://localhost:1","audience":"console","clientSecretRef":{"name":"login"}}]}'
+wait_for 60 "API servers may read it" may_read_client_secret yes
+begin=(sign-in-at-issuer --data 'issuer=https://localhost:1&audience=console&callback=https://main-admin/console/callback')
+wait_for 60 "a sign-in names the missing Secret" shows "clientSecretRef is missing" "$one" 8001 "${begin[@]}"
+k create secret generic login --from-literal clientSecret=not-for-logs >/dev/null
+wait_for 60 "a sign-in gets as far as the issuer, which is not there" shows "Connection refused" "$one" 8001 "${begin[@]}"
+
+step "signing out at one server ends a copy of the cookie at the other"
+k exec client -- cp /work/cookies /work/copied
+equal "signing out" "$(status "$one" 8001 sign-out --request POST)" 303
+k exec client -- cp /work/copied /work/cookies
+equal "the copy" "$(status "$other" 8001 volumes)" 401
 
 step "a field turns the console off, without a restart"
 change '"api":{"console":{"enabled":false}}'

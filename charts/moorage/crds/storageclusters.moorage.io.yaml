@@ -145,6 +145,18 @@ spec:
                           minLength: 1
                           pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
                           type: string
+                        clientSecretRef:
+                          description: "Secret in the same namespace whose entry clientSecret the console sends to the issuer. If omitted, it is a public client."
+                          properties:
+                            name:
+                              description: Name of the resource. It is in the same namespace.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                              type: string
+                          required:
+                          - name
+                          type: object
                         groupsClaim:
                           default: groups
                           description: Claim with the list of the user's groups. Defaults to groups.
@@ -6107,7 +6119,7 @@ spec:
                     type: string
                 type: object
               capacityBytes:
-                description: "Disk space of all storage nodes together, in bytes."
+                description: "Disk space of all storage nodes together, in bytes. A shared disk counts once."
                 format: int64
                 type: integer
               coldStores:
@@ -6575,6 +6587,16 @@ spec:
                           minLength: 1
                           pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
                           type: string
+                        clientSecretRef:
+                          properties:
+                            name:
+                              maxLength: 253
+                              minLength: 1
+                              pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                              type: string
+                          required:
+                          - name
+                          type: object
                         groupsClaim:
                           default: groups
                           maxLength: 253

@@ -139,7 +139,7 @@ spec:
                 type: object
               rotationGrace:
                 default: 24h
-                description: "How long the former access keys still work after a rotation. To rotate the keys, set the annotation moorage.io/rotate to a new value. Defaults to 24h. Must be a duration from 0s to 720h, such as 24h."
+                description: "How long the former access keys still work after a rotation. To rotate the keys, set the annotation moorage.io/rotate to a new value. With a value that begins with revoke-, the former keys end at once. Defaults to 24h. Must be a duration from 0s to 720h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -410,7 +410,7 @@ spec:
                 type: object
               rotationGrace:
                 default: 24h
-                description: "How long the former access keys still work after a rotation. To rotate the keys, set the annotation moorage.io/rotate to a new value. Defaults to 24h. Must be a duration from 0s to 720h, such as 24h."
+                description: "How long the former access keys still work after a rotation. To rotate the keys, set the annotation moorage.io/rotate to a new value. With a value that begins with revoke-, the former keys end at once. Defaults to 24h. Must be a duration from 0s to 720h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:

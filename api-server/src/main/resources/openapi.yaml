@@ -227,7 +227,7 @@ paths:
   /storage/cluster:
     get: {summary: Show the StorageCluster, responses: {'200': {description: 'name, namespace, conditions, capacityBytes, usedBytes, hasConsole and managesUsers'}, default: {$ref: '#/components/responses/Problem'}}}
   /storage/traffic:
-    get: {summary: Show the traffic of all API servers in the last hour, responses: {'200': {description: 'minutes, the busiest volumes and users, the growth of the used space, and a problem if servers may be missing'}, default: {$ref: '#/components/responses/Problem'}}}
+    get: {summary: Show the traffic of all API servers in the last hour, responses: {'200': {description: 'minutes, the busiest volumes and users, the growth of the stored data with its replicas, and a problem if servers may be missing'}, default: {$ref: '#/components/responses/Problem'}}}
   /storage/users:
     get: {summary: 'List users, without their secrets', responses: {'200': {description: Users, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/User'}}}}}}}}}
     post:
@@ -245,6 +245,7 @@ paths:
     parameters: [{name: user, in: path, required: true, schema: {type: string}}]
     post:
       summary: Give a user a new access key; the former one works for spec.rotationGrace
+      parameters: [{name: revoke, in: query, description: 'End the former keys at once, with their sessions and logins', schema: {type: boolean}}]
       responses: {'200': {description: 'The user, with secretAccessKey', content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /storage/users/{user}/access:
     parameters: [{name: user, in: path, required: true, schema: {type: string}}]
@@ -722,6 +723,7 @@ components:
         from: {type: string, description: Name of a snapshot or a time}
         path: {type: string, description: 'A file, or a directory with "/" at its end; default: the whole volume'}
         undoSnapshot: {type: string, description: 'Name for the snapshot of the present state; default: before-restore-TIME'}
+        allowMissing: {type: boolean, description: 'Remove the path if the state lacks it; default: answer 404'}
     NewNodes:
       type: object
       additionalProperties: false
@@ -771,6 +773,7 @@ components:
         compression: {enum: [none, lz4, zstd]}
         deduplication: {type: boolean}
         mountable: {type: boolean}
+        publicAccess: {type: string, description: 'Only in answers to GET: what opens the volume to everybody; empty if nothing does'}
         tree: {type: object, description: 'Only if mountable', properties: {ready: {type: boolean}, misfits: {type: integer, description: Keys that did not fit into the tree when it was built}}}
         versioning: {enum: [disabled, enabled, suspended], description: 'Of S3; spec.versioning of the Volume resource'}
         quota: {$ref: '#/components/schemas/Quota'}

@@ -47,6 +47,7 @@
   </div>
   @template.parts.dialog(id = "rotate", title = "Replace the access key", action = Href.to("user-key", "user", user.name()), submit = page.isManaged() ? "Replace" : "Show the command", content = @`
     <p>The former key works for the user's grace period, by default 24 hours. Logins and shared links that were made with it end then.</p>
+    <label class="switch"><input type="checkbox" name="revoke"><span>End the former key now<small>For a key or a login in the wrong hands. Programs that use the key are refused until they have the new one.</small></span></label>
   `)
   @template.parts.deleteDialog("delete", "user", user.name(), Href.to("user-delete", "user", user.name()), "Its key, its logins and its shared links stop working within seconds. Its files stay.")
 `)

@@ -52,6 +52,7 @@ spec:
       usernameClaim: email
       groupsClaim: roles
       caConfigMap: company-ca
+      clientSecretRef: {name: company-client}
     - issuer: https://accounts.example.com/
       audience: "1234"
       prefix: "partners:"

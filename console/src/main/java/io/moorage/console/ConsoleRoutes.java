@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /** The table of all routes of the console. Their names are relative to /console/. */
@@ -51,10 +52,15 @@ public final class ConsoleRoutes {
     /** A line of the table. The body of a request is a form, unless the handler streams it. */
     public record ConsoleRoute(String method, String name, Guard guard, boolean streamsBody, PageHandler handler) {}
 
+    /** The callback of an issuer that does not name itself in its answers. */
+    private static final Pattern OWN_CALLBACK = Pattern.compile("callback-[0-9a-f]{16}");
+
     private final Map<String, ConsoleRoute> routes = new LinkedHashMap<>();
 
+    private final Logins logins;
+
     public ConsoleRoutes(ConsoleHost host) {
-        Logins logins = new Logins(host);
+        logins = new Logins(host);
         SignInPage signIn = new SignInPage(host, logins);
         SharedLinks shared = new SharedLinks(logins);
 
@@ -121,8 +127,13 @@ public final class ConsoleRoutes {
         return List.copyOf(routes.values());
     }
 
+    Logins logins() {
+        return logins;
+    }
+
     ConsoleRoute find(String method, String name) {
-        ConsoleRoute route = routes.get(method + " " + name);
+        ConsoleRoute route =
+                routes.get(method + " " + (OWN_CALLBACK.matcher(name).matches() ? "callback" : name));
         if (route == null) {
             throw Problem.notFound("the console has no such page");
         }

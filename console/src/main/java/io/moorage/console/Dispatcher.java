@@ -45,7 +45,7 @@ public final class Dispatcher implements ConsoleHost.Pages {
 
     private Dispatcher(ConsoleHost host) {
         this.routes = new ConsoleRoutes(host);
-        this.logins = new Logins(host);
+        this.logins = routes.logins();
     }
 
     @Override
@@ -74,7 +74,7 @@ public final class Dispatcher implements ConsoleHost.Pages {
         HttpExchange exchange = visit.exchange();
         HttpServletRequest request = exchange.context().req();
         ConsoleRoute route = routes.find(request.getMethod(), name);
-        exchange.setOperation(ROOT + name);
+        exchange.setOperation(ROOT + route.name());
         if (!BrowserGuard.isSameOrigin(request)) {
             throw new Problem(403, "forbidden", "a web page of another origin may not change anything here");
         }

@@ -12,6 +12,7 @@ import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.ResourceRequirements;
+import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.StorageClusterSpec.Placement;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
@@ -233,7 +234,11 @@ public record ApiSpec(
                     "ConfigMap in the same namespace whose entry ca.crt holds the CA of the issuer's certificate. If omitted, the public CAs are trusted.")
             @Size(min = 1, max = 253)
             @Pattern(ValidationRules.DNS_SUBDOMAIN)
-            String caConfigMap) {
+            String caConfigMap,
+
+            @JsonPropertyDescription(
+                    "Secret in the same namespace whose entry clientSecret the console sends to the issuer. If omitted, it is a public client.")
+            Reference clientSecretRef) {
         public OidcIssuer {
             usernameClaim = usernameClaim == null ? "sub" : usernameClaim;
             groupsClaim = groupsClaim == null ? "groups" : groupsClaim;

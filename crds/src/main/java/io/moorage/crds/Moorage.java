@@ -29,6 +29,9 @@ public final class Moorage {
     /** Annotation of a StorageUser: a new value makes the operator create new keys. */
     public static final String ROTATE_ANNOTATION = "moorage.io/rotate";
 
+    /** Start of a value of {@link #ROTATE_ANNOTATION} with which the former keys end at once. */
+    public static final String REVOKE_PREFIX = "revoke-";
+
     /** Annotation of a StorageCluster: a new value makes the operator change to a new certificate authority. */
     public static final String ROTATE_CA_ANNOTATION = "moorage.io/rotate-ca";
 

@@ -114,7 +114,7 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
             Boolean suspended,
 
             @JsonPropertyDescription(
-                    "How long the former access keys still work after a rotation. To rotate the keys, set the annotation moorage.io/rotate to a new value.")
+                    "How long the former access keys still work after a rotation. To rotate the keys, set the annotation moorage.io/rotate to a new value. With a value that begins with revoke-, the former keys end at once.")
             @Default("24h")
             @Size(max = 32)
             @ValidationRule(

@@ -71,7 +71,7 @@ public final class TestUsers implements Users {
     }
 
     @Override
-    public AccessKey rotateKey(String name) {
+    public AccessKey rotateKey(String name, boolean revokesFormer) {
         throw new UnsupportedOperationException("the operator rotates keys");
     }
 

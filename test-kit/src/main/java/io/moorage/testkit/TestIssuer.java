@@ -1,6 +1,5 @@
 package io.moorage.testkit;
 
-import com.google.common.base.Splitter;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
@@ -11,11 +10,8 @@ import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jose.util.JSONObjectUtils;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
-import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import io.moorage.protocol.Hashes;
-import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -25,15 +21,13 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.Base64;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
 import org.conscrypt.Conscrypt;
 
 /** Signs tokens as an OpenID Connect provider or a Kubernetes cluster does, and publishes its keys. Thread-safe. */
@@ -41,8 +35,6 @@ public final class TestIssuer {
     public static final String DISCOVERY = "/.well-known/openid-configuration";
     public static final String KEYS = "/openid/v1/jwks";
 
-    private static final String AUTHORIZE = "/authorize";
-    private static final String TOKEN = "/token";
     private static final int KEY_BITS = 2048;
 
     private final String url;
@@ -79,19 +71,14 @@ public final class TestIssuer {
 
     /** The published documents by path. */
     public Map<String, String> documents() {
-        return Map.of(
-                DISCOVERY,
-                JSONObjectUtils.toJSONString(Map.of(
-                        "issuer",
-                        url,
-                        "jwks_uri",
-                        url + KEYS,
-                        "authorization_endpoint",
-                        url + AUTHORIZE,
-                        "token_endpoint",
-                        url + TOKEN)),
-                KEYS,
-                new JWKSet(key).toString());
+        return documents(Map.of());
+    }
+
+    private Map<String, String> documents(Map<String, Object> announced) {
+        Map<String, Object> discovery = new TreeMap<>(announced);
+        discovery.put("issuer", url);
+        discovery.put("jwks_uri", url + KEYS);
+        return Map.of(DISCOVERY, JSONObjectUtils.toJSONString(discovery), KEYS, new JWKSet(key).toString());
     }
 
     /** A token that is valid for ten minutes. */
@@ -122,7 +109,7 @@ public final class TestIssuer {
         private final TlsIdentity identity;
         private final TestIssuer issuer;
         private final AtomicInteger requests = new AtomicInteger();
-        private final Map<String, Map<String, String>> authorizations = new ConcurrentHashMap<>();
+        private final TestCodeFlow flow;
         private final Map<String, String> redirects = new ConcurrentHashMap<>();
 
         /** @param directory for the certificate */
@@ -131,10 +118,11 @@ public final class TestIssuer {
             server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
             server.setHttpsConfigurator(new HttpsConfigurator(identity.serverContext(Set.of(PeerRole.API))));
             issuer = new TestIssuer("https://localhost:" + server.getAddress().getPort());
+            flow = new TestCodeFlow(issuer, server);
             server.createContext("/", exchange -> {
                 requests.incrementAndGet();
                 String path = exchange.getRequestURI().getPath();
-                String document = issuer.documents().get(path);
+                String document = issuer.documents(flow.announced()).get(path);
                 if (redirects.containsKey(path)) {
                     exchange.getResponseHeaders().set("Location", redirects.get(path));
                     exchange.sendResponseHeaders(302, -1);
@@ -147,49 +135,12 @@ public final class TestIssuer {
                 }
                 exchange.close();
             });
-            server.createContext(AUTHORIZE, this::authorize);
-            server.createContext(TOKEN, this::redeem);
             server.start();
         }
 
-        /** Signs in the user "ann" of the group "staff" without asking, by the code flow. */
-        private void authorize(HttpExchange exchange) throws IOException {
-            Map<String, String> request = parse(exchange.getRequestURI().getRawQuery());
-            String code = UUID.randomUUID().toString();
-            authorizations.put(code, request);
-            exchange.getResponseHeaders()
-                    .set("Location", request.get("redirect_uri") + "?code=" + code + "&state=" + request.get("state"));
-            exchange.sendResponseHeaders(302, -1);
-            exchange.close();
-        }
-
-        /** Gives an ID token for a code, once, and only for the verifier of its challenge (RFC 7636). */
-        private void redeem(HttpExchange exchange) throws IOException {
-            Map<String, String> form =
-                    parse(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
-            Map<String, String> request = authorizations.remove(form.get("code"));
-            String challenge =
-                    Base64.getUrlEncoder().withoutPadding().encodeToString(Hashes.sha256(form.get("code_verifier")));
-            boolean isValid = request != null
-                    && request.get("code_challenge").equals(challenge)
-                    && request.get("redirect_uri").equals(form.get("redirect_uri"));
-            Map<String, String> answer = isValid
-                    ? Map.of(
-                            "id_token",
-                            issuer.token(
-                                    "ann",
-                                    request.get("client_id"),
-                                    Map.of("nonce", request.get("nonce"), "groups", List.of("staff"))))
-                    : Map.of("error", "invalid_grant");
-            byte[] body = JSONObjectUtils.toJSONString(answer).getBytes(StandardCharsets.UTF_8);
-            exchange.sendResponseHeaders(isValid ? 200 : 400, body.length);
-            exchange.getResponseBody().write(body);
-            exchange.close();
-        }
-
-        private static Map<String, String> parse(String form) {
-            return Splitter.on('&').withKeyValueSeparator('=').split(form).entrySet().stream()
-                    .collect(Collectors.toMap(Map.Entry::getKey, field -> PercentCoding.decodeQuery(field.getValue())));
+        /** Returns how this issuer signs browsers in. */
+        public TestCodeFlow flow() {
+            return flow;
         }
 
         public TestIssuer issuer() {

@@ -82,7 +82,7 @@ public final class UsersApi {
 
     /** Gives a user a new access key. */
     public void rotateKey(HttpExchange exchange) throws IOException {
-        answerWithSecret(exchange, 200, users.rotateKey(exchange.pathParam("user")));
+        answerWithSecret(exchange, 200, users.rotateKey(exchange.pathParam("user"), exchange.flag("revoke")));
     }
 
     private static void answerWithSecret(HttpExchange exchange, int status, AccessKey key) throws IOException {

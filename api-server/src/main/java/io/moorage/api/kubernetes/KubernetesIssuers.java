@@ -4,14 +4,18 @@ import com.github.benmanes.caffeine.cache.CacheLoader;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
 import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.api.security.token.TokenVerifier;
+import io.moorage.api.security.token.TokenVerifier.ClientSecret;
 import io.moorage.api.security.token.TokenVerifier.OidcIssuer;
 import io.moorage.crds.ApiSpec;
 import io.moorage.crds.StorageCluster;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,6 +31,8 @@ final class KubernetesIssuers {
     private static final Logger LOG = LoggerFactory.getLogger(KubernetesIssuers.class);
     private static final Duration CA_MAX_AGE = Duration.ofSeconds(10);
     private static final String CA_ENTRY = "ca.crt";
+    private static final Duration SECRET_MAX_AGE = Duration.ofSeconds(5);
+    private static final String SECRET_ENTRY = "clientSecret";
 
     private final KubernetesConnection kubernetes;
     private final Supplier<Optional<StorageCluster>> cluster;
@@ -46,6 +52,12 @@ final class KubernetesIssuers {
                 }
             });
 
+    /** Client secrets by name of their Secret. */
+    private final LoadingCache<String, ClientSecret> clientSecrets = Caffeine.newBuilder()
+            .expireAfterWrite(SECRET_MAX_AGE)
+            .maximumSize(100)
+            .build(this::readClientSecret);
+
     /** @param cluster as last watched */
     KubernetesIssuers(KubernetesConnection kubernetes, Supplier<Optional<StorageCluster>> cluster) {
         this.kubernetes = kubernetes;
@@ -53,7 +65,7 @@ final class KubernetesIssuers {
     }
 
     TokenVerifier verifier() {
-        return new TokenVerifier(this::openIdConnect, this::get);
+        return new TokenVerifier(this::openIdConnect, this::get, clientSecrets::get);
     }
 
     /** Gets a path of the Kubernetes API. Every ServiceAccount may read the keys and their discovery document. */
@@ -82,9 +94,30 @@ final class KubernetesIssuers {
                     issuer.usernameClaim(),
                     issuer.groupsClaim(),
                     issuer.prefix(),
-                    pem)));
+                    pem,
+                    issuer.clientSecretRef() == null
+                            ? ""
+                            : issuer.clientSecretRef().name())));
         }
         return issuers;
+    }
+
+    private ClientSecret readClientSecret(String name) {
+        String what = "Secret '" + name + "' of spec.api.oidc[].clientSecretRef ";
+        try {
+            Secret found = kubernetes.resource(Secret.class, name).get();
+            Map<String, String> data = found == null || found.getData() == null ? Map.of() : found.getData();
+            // A Secret that was made from a file has its line end, and perhaps its byte order mark.
+            String value = new String(
+                            Base64.getDecoder().decode(data.getOrDefault(SECRET_ENTRY, "")), StandardCharsets.UTF_8)
+                    .replace("\uFEFF", "")
+                    .strip();
+            return new ClientSecret(
+                    value, value.isEmpty() ? what + "is missing, or has no entry " + SECRET_ENTRY + "; create it" : "");
+        } catch (KubernetesClientException e) {
+            LOG.warn("{}cannot be read: {}", what, KubernetesErrors.text(e));
+            return new ClientSecret("", what + "cannot be read; see the log of this server");
+        }
     }
 
     /** @param last used for as long as Kubernetes is unavailable */

@@ -86,7 +86,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
     @Override
     public Optional<AccessKey> find(String accessKeyId) {
         AccessKey cached = fresh.getIfPresent(accessKeyId);
-        if (cached != null) {
+        if (cached != null && isStillListed(cached)) {
             return Optional.of(cached);
         }
         if (!users.hasSynced()) {
@@ -125,6 +125,13 @@ public final class KubernetesUsers implements Users, AutoCloseable {
             // Combines the cached secret with the grants and the suspension of the watched StorageUser.
             return Optional.of(new AccessKey(stale.id(), stale.secret(), user(owner.get())));
         }
+    }
+
+    /** Lets a revoked key end with the watch's event, not with the cache's entry. */
+    private boolean isStillListed(AccessKey key) {
+        StorageUser user = users.getStore()
+                .getByKey(kubernetes.namespace() + "/" + key.user().name());
+        return user != null && hasKey(user, key.id());
     }
 
     private List<StorageUser> storageUsers() {
@@ -405,8 +412,9 @@ public final class KubernetesUsers implements Users, AutoCloseable {
     }
 
     @Override
-    public AccessKey rotateKey(String name) {
-        String formerId = patch(name, UserSpecs::rotation).accessKeyId();
+    public AccessKey rotateKey(String name, boolean revokesFormer) {
+        String formerId =
+                patch(name, user -> UserSpecs.rotation(user, revokesFormer)).accessKeyId();
         try {
             return awaitKeys(name, "changed", formerId);
         } catch (KubernetesClientException e) {

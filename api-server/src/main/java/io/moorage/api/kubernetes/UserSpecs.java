@@ -48,10 +48,10 @@ final class UserSpecs {
     }
 
     /** Computes the patch that makes the operator create a new access key. */
-    static JsonPatch rotation(StorageUser user) {
+    static JsonPatch rotation(StorageUser user, boolean revokesFormer) {
         Map<String, String> annotations =
                 new TreeMap<>(Objects.requireNonNullElse(user.getMetadata().getAnnotations(), Map.of()));
-        annotations.put(Moorage.ROTATE_ANNOTATION, Instant.now().toString());
+        annotations.put(Moorage.ROTATE_ANNOTATION, (revokesFormer ? Moorage.REVOKE_PREFIX : "") + Instant.now());
         return new JsonPatch(user).set("/metadata/annotations", annotations);
     }
 

@@ -129,8 +129,11 @@ public final class Authenticator {
     public Principal principalOf(Identity identity) {
         List<User> signedIn = users.of(identity.subjects());
         if (signedIn.isEmpty()) {
+            boolean lacksGroups =
+                    identity.subjects().stream().allMatch(subject -> subject.kind() == Users.Subject.Kind.USER);
             throw unauthenticated("the token is valid, but no StorageUser lists '" + identity.name()
-                    + "' or one of its groups in spec.subjects");
+                    + "' or one of its groups in spec.subjects"
+                    + (lacksGroups ? "; the issuer has named no groups, so check groupsClaim in spec.api.oidc" : ""));
         }
         // Bucket policies match names of StorageUsers, so the name at the issuer is not used: it could equal that of
         // another StorageUser.

@@ -242,11 +242,11 @@ public interface Users {
     User update(String name, UserChange change);
 
     /**
-     * Gives a user a new access key. The former one works for the user's grace period.
+     * Gives a user a new access key. The former one works for the user's grace period, unless it is revoked.
      *
      * @throws MoorageException NOT_FOUND
      */
-    AccessKey rotateKey(String name);
+    AccessKey rotateKey(String name, boolean revokesFormer);
 
     /** Deletes a user and its access keys. @return whether there was such a user */
     boolean delete(String name);

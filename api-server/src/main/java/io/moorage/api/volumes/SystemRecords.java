@@ -67,6 +67,12 @@ public final class SystemRecords<T> {
         return new SystemRecords<>(volumes, prefix, type, reading.withConsistency(Consistency.CONSISTENCY_QUORUM));
     }
 
+    /** The same records, for a reader that has something to fall back on. */
+    public SystemRecords<T> readingWith(Consistency consistency, Duration deadline) {
+        return new SystemRecords<>(
+                volumes, prefix, type, reading.withConsistency(consistency).withDeadline(deadline));
+    }
+
     /**
      * How the names of records begin that belong to a volume. The id keeps a volume from inheriting the records of a
      * deleted one of the same name.

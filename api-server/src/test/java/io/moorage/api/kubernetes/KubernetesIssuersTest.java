@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.moorage.api.security.token.CodeFlow;
 import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.api.security.token.TokenVerifier;
 import io.moorage.crds.ApiSpec.OidcIssuer;
 import io.moorage.crds.ApiSpecBuilder;
+import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.testkit.MockKubernetes;
@@ -63,12 +65,16 @@ class KubernetesIssuersTest {
                     .create();
             String token = server.issuer().token("ann", "moorage-client", Map.of());
             TokenVerifier verifier = verifier(client);
-            cluster = cluster(
-                    List.of(new OidcIssuer(server.issuer().url(), "moorage-client", null, null, null, "issuer-ca")));
+            cluster = cluster(List.of(new OidcIssuer(
+                    server.issuer().url(), "moorage-client", null, null, null, "issuer-ca", new Reference("login"))));
             assertThat(verifier.verify(token).name()).isEqualTo("ann");
+
+            String url = server.issuer().url();
+            assertThatThrownBy(() -> new CodeFlow(verifier).begin(url, "moorage-client", "https://console/callback"))
+                    .hasMessageContaining("Secret 'login' of spec.api.oidc[].clientSecretRef is missing");
             // Without its CA an issuer is not trusted, rather than trusted with the CAs of the JDK.
-            cluster = cluster(
-                    List.of(new OidcIssuer(server.issuer().url(), "moorage-client", null, null, null, "missing")));
+            cluster = cluster(List.of(
+                    new OidcIssuer(server.issuer().url(), "moorage-client", null, null, null, "missing", null)));
             publish(new TestIssuer("https://kubernetes.default.svc"), kubernetes);
             assertThatThrownBy(() -> verifier.verify(token)).isInstanceOf(InvalidTokenException.class);
         }

@@ -173,17 +173,21 @@ public final class UsersPage {
     public static Outcome rotateKey(Visit visit) throws IOException {
         String name = find(visit).name();
         ClusterState cluster = cluster(visit);
+        boolean revokes = visit.fields().has("revoke");
         String command = kubectl(
                 cluster,
                 "annotate",
                 name,
                 "--overwrite",
-                Moorage.ROTATE_ANNOTATION + "=" + Instant.now().getEpochSecond());
+                Moorage.ROTATE_ANNOTATION + "=" + (revokes ? Moorage.REVOKE_PREFIX : "")
+                        + Instant.now().getEpochSecond());
         return cluster.managesUsers()
                 ? withKey(
-                        visit.api().send("POST", path(name) + "/key"),
-                        "User " + name
-                                + " has a new key. The former one works for spec.rotationGrace, by default 24 hours.",
+                        visit.api().send("POST", path(name) + "/key?revoke=" + revokes),
+                        "User " + name + " has a new key. "
+                                + (revokes
+                                        ? "The former one has ended, with its logins and shared links."
+                                        : "The former one works for spec.rotationGrace, by default 24 hours."),
                         command)
                 : Outcome.toApply(page(name), NOT_MANAGED, command);
     }

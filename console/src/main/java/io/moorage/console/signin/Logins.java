@@ -10,19 +10,23 @@ import io.moorage.api.security.Principal;
 import io.moorage.api.security.token.TokenVerifier.Identity;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.Subject;
+import io.moorage.client.MoorageException;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.Hashes;
+import io.moorage.protocol.Reasons;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * Logins, as encrypted cookies that every API server can read. A cookie names how the user has signed in, not the user's rights. So a login
- * ends with its origin: when the access key is gone, no StorageUser lists its subjects any more, or the user is suspended. Thread-safe.
+ * ends with its origin: when the access key is gone, no StorageUser lists its subjects any more, or the user is suspended.
+ * {@link SignOuts} ends a single one. Thread-safe.
  */
 @NullMarked
 public final class Logins {
@@ -32,6 +36,9 @@ public final class Logins {
 
     /** Browsers keep 4,096 bytes of a cookie. */
     private static final int MAX_COOKIE_CHARS = 3900;
+
+    /** By default, nginx takes 4,096 bytes for all headers of a response. */
+    private static final int USUAL_COOKIE_CHARS = 3000;
 
     /**
      * How a user has signed in: by an access key, or as subjects of an issuer.
@@ -47,19 +54,28 @@ public final class Logins {
         }
     }
 
-    /** The content of the cookie. */
-    public record Login(SignInOrigin origin, String csrfToken) {}
+    /**
+     * The content of the cookie.
+     *
+     * @param csrfToken random; it also identifies the login
+     * @param signOutUrl page of the issuer that ends the session there; "" if there is none
+     */
+    public record Login(SignInOrigin origin, String csrfToken, long beganMs, String signOutUrl) {}
 
     private final ConsoleHost host;
+    private final SignOuts signOuts;
 
     public Logins(ConsoleHost host) {
         this.host = host;
+        this.signOuts = new SignOuts(host.volumes());
     }
 
     /** Makes the user of the cookie the sender of the request. Returns false if there is no valid login. */
     public boolean resume(Visit visit) {
         Optional<Login> login = login(visit);
-        boolean isValid = login.isPresent() && actAs(visit, login.get().origin(), "console");
+        boolean isValid = login.isPresent()
+                && !signOuts.contains(login.get())
+                && actAs(visit, login.get().origin(), "console");
         if (isValid) {
             visit.setCsrfToken(login.orElseThrow().csrfToken());
         }
@@ -104,22 +120,45 @@ public final class Logins {
         }
     }
 
-    void begin(Visit visit, SignInOrigin origin, Duration lifetime) {
+    /** Sets the cookie of a new login, with the first of the issuer's URLs for signing out that fits. */
+    void begin(Visit visit, SignInOrigin origin, Duration lifetime, List<String> signOutUrls) {
         if (!actAs(visit, origin, "console")) {
             throw new Problem(
                     401,
                     "unauthenticated",
                     "the user is suspended, or its access key has changed; sign in with another one");
         }
-        setCookie(
-                visit,
-                "login",
-                seal(PURPOSE, new Login(origin, UUID.randomUUID().toString()), lifetime),
+        Function<String, String> cookie = signOutUrl -> seal(
+                PURPOSE,
+                new Login(origin, UUID.randomUUID().toString(), Instant.now().toEpochMilli(), signOutUrl),
                 lifetime);
+        String value = signOutUrls.stream()
+                .map(cookie)
+                .filter(token -> token.length() <= USUAL_COOKIE_CHARS)
+                .findFirst()
+                .orElseGet(() -> cookie.apply(""));
+        setCookie(visit, "login", value, lifetime);
     }
 
-    void end(Visit visit) {
+    /**
+     * Ends the login of a request, also for copies of its cookie, and returns it.
+     *
+     * @throws Problem 503 if only the cookie of this browser could be deleted
+     */
+    Login end(Visit visit) {
+        Login login =
+                login(visit).orElseThrow(() -> new Problem(401, "unauthenticated", "the login has ended already"));
         setCookie(visit, "login", "", Duration.ZERO);
+        try {
+            signOuts.add(login);
+        } catch (MoorageException e) {
+            throw new Problem(
+                    503,
+                    "unavailable",
+                    "this browser is signed out, but a copy of its cookie would still work until it expires, or until the key is"
+                            + " replaced or the user suspended: " + Reasons.of(e));
+        }
+        return login;
     }
 
     /** Encrypts a record for a browser to carry. */

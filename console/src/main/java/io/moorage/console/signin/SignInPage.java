@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
@@ -69,7 +70,7 @@ public final class SignInPage {
     public void byKey(Visit visit) {
         AccessKey key = host.authenticator()
                 .verifyKey(visit.exchange(), visit.param("key").strip(), visit.param("secret"));
-        logins.begin(visit, SignInOrigin.of(key), Logins.MAX_AGE);
+        logins.begin(visit, SignInOrigin.of(key), Logins.MAX_AGE, List.of());
         visit.redirect(next(visit));
     }
 
@@ -99,25 +100,30 @@ public final class SignInPage {
                         linkUses.put(valid.user(), new LinkUse(Instant.now().toString()), valid.version()))
                 .orElseThrow(() -> refused(
                         "this link was used already, or has expired; the command moorage console gives a new one"));
-        logins.begin(visit, link.origin(), Logins.MAX_AGE);
+        logins.begin(visit, link.origin(), Logins.MAX_AGE, List.of());
         visit.redirect("./");
     }
 
     /** The browser names its own address, which a proxy hides from this server. The issuer accepts only a registered one. */
     public void toIssuer(Visit visit) {
-        CodeFlow.Attempt attempt =
-                flow.begin(visit.required("issuer"), visit.required("audience"), visit.required("callback"));
         try {
-            String url = flow.authorizationUrl(attempt);
-            Logins.setCookie(
+            sendToIssuer(
                     visit,
-                    "attempt",
-                    logins.seal(ATTEMPT, new PendingSignIn(attempt, next(visit)), ATTEMPT_LIFETIME),
-                    ATTEMPT_LIFETIME);
-            visit.redirect(url);
+                    flow.begin(visit.required("issuer"), visit.required("audience"), visit.required("callback")),
+                    next(visit));
         } catch (InvalidTokenException e) {
             throw refused(Reasons.of(e));
         }
+    }
+
+    private void sendToIssuer(Visit visit, CodeFlow.Attempt attempt, String next) throws InvalidTokenException {
+        String url = flow.authorizationUrl(attempt);
+        Logins.setCookie(
+                visit,
+                "attempt",
+                logins.seal(ATTEMPT, new PendingSignIn(attempt, next), ATTEMPT_LIFETIME),
+                ATTEMPT_LIFETIME);
+        visit.redirect(url);
     }
 
     public void fromIssuer(Visit visit) {
@@ -125,17 +131,30 @@ public final class SignInPage {
                 .flatMap(token -> logins.unseal(ATTEMPT, token, PendingSignIn.class))
                 .filter(found -> found.attempt().state().equals(visit.param("state")))
                 .orElseThrow(() -> refused("this sign-in took too long, or began in another browser; sign in again"));
-        Logins.setCookie(visit, "attempt", "", Duration.ZERO);
-        if (visit.fields().has("error")) {
-            throw refused(
-                    "the issuer refused the sign-in: " + visit.param("error") + " " + visit.param("error_description"));
-        }
-        Identity identity;
+        String path = visit.exchange().context().req().getRequestURI();
         try {
-            identity = flow.complete(pending.attempt(), visit.required("code"));
+            flow.checkSender(pending.attempt(), path.substring(path.lastIndexOf('/') + 1), visit.param("iss"));
+            Optional<CodeFlow.Attempt> retry = visit.param("error").equals("invalid_scope")
+                    ? flow.withFewerScopes(pending.attempt())
+                    : Optional.empty();
+            if (retry.isPresent()) {
+                sendToIssuer(visit, retry.get(), pending.next());
+                return;
+            }
+            Logins.setCookie(visit, "attempt", "", Duration.ZERO);
+            if (visit.fields().has("error")) {
+                throw refused("the issuer refused the sign-in: " + visit.param("error") + " "
+                        + visit.param("error_description"));
+            }
+            begin(visit, flow.complete(pending.attempt(), visit.required("code")));
+            visit.redirect(pending.next());
         } catch (InvalidTokenException e) {
             throw refused(Reasons.of(e));
         }
+    }
+
+    private void begin(Visit visit, CodeFlow.SignedIn signedIn) {
+        Identity identity = signedIn.identity();
         // A user may be in hundreds of groups, which no cookie holds.
         List<Subject> listed = host.authenticator().principalOf(identity).users().stream()
                 .flatMap(user -> user.subjects().stream())
@@ -146,13 +165,13 @@ public final class SignInPage {
         logins.begin(
                 visit,
                 new SignInOrigin(identity.name(), identity.issuer(), "", listed),
-                Comparators.min(Logins.MAX_AGE, Comparators.max(MIN_TOKEN_LOGIN, left)));
-        visit.redirect(pending.next());
+                Comparators.min(Logins.MAX_AGE, Comparators.max(MIN_TOKEN_LOGIN, left)),
+                signedIn.signOutUrls());
     }
 
     public void signOut(Visit visit) {
-        logins.end(visit);
-        visit.redirect("sign-in");
+        String atIssuer = logins.end(visit).signOutUrl();
+        visit.redirect(atIssuer.isEmpty() ? "sign-in" : atIssuer);
     }
 
     private static Problem refused(String detail) {

@@ -178,12 +178,16 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
         }
         KeySecret keys = present.get();
         if (rotation != null && !rotation.equals(keys.rotation())) {
-            Duration grace = GoDuration.parse(user.getSpec().rotationGrace());
+            Duration grace = rotation.startsWith(Moorage.REVOKE_PREFIX)
+                    ? Duration.ZERO
+                    : GoDuration.parse(user.getSpec().rotationGrace());
             events.normal(
                     user,
                     "KeysRotated",
-                    "created new access keys in Secret " + secretName + "; the former ones work for another "
-                            + user.getSpec().rotationGrace());
+                    "created new access keys in Secret " + secretName + "; the former ones "
+                            + (grace.isZero()
+                                    ? "have ended"
+                                    : "work for another " + user.getSpec().rotationGrace()));
             return grace.isZero()
                     ? new KeySecret(AccessKeyPair.random(), rotation, now, Optional.empty(), Optional.empty())
                     : new KeySecret(

@@ -60,6 +60,18 @@ class StorageUserReconcilerTest {
     }
 
     @Test
+    void revokingEndsAllFormerKeysAtOnce() {
+        ready(spec -> spec.rotationGrace("24h"));
+        for (String rotation : List.of("one", "revoke-1")) {
+            annotate(rotation);
+            await().atMost(PATIENCE)
+                    .until(() -> rotation.equals(user().getStatus().rotation()));
+        }
+        assertThat(user().getStatus().formerAccessKeyId()).isNull();
+        assertThat(secret("u").getData()).doesNotContainKeys("formerAccessKeyId", "formerSecretAccessKey");
+    }
+
+    @Test
     void rotationKeepsFormerKeysForGracePeriod() {
         ready(spec -> spec.rotationGrace("4s"));
         String id = value("u", "accessKeyId");

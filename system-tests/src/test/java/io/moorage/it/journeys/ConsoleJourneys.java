@@ -2,8 +2,10 @@ package io.moorage.it.journeys;
 
 import static io.moorage.it.journeys.JourneySite.file;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.microsoft.playwright.JSHandle;
 import com.microsoft.playwright.options.FilePayload;
 import java.nio.charset.StandardCharsets;
@@ -98,7 +100,13 @@ class ConsoleJourneys {
                     .press("Save policy")
                     .reports("The policy is saved");
 
-            tab.follow("Summary").shows("main", "No Backup or ScheduledBackup").check("volume");
+            tab.follow("Summary")
+                    .shows("main", "No Backup or ScheduledBackup", "This volume is public by its policy")
+                    .check("volume");
+            tab.open("volumes")
+                    .shows("tr:has(#volume-reports)", "Public")
+                    .check("volumes-public")
+                    .follow("reports");
             tab.press("Clone").press("Clone").reports("moorage volume clone reports reports-clone");
             tab.open("volume?volume=reports")
                     .press("Delete volume")
@@ -235,6 +243,10 @@ class ConsoleJourneys {
                     .reports("1 brought back", "moorage snapshot restore docs@monday:plans/budget.csv")
                     .check("time");
             assertThat(get("docs", "plans/budget.csv")).isEqualTo("1,2,3");
+            tab.press("Undo").reports("1 removed", "moorage rm docs:plans/budget.csv");
+            tab.press("Undo").reports("1 brought back");
+            tab.press("Remove plans/ideas.md").reports("moorage rm docs:plans/ideas.md");
+            tab.press("Undo").reports("1 brought back");
 
             tab.press("Restore all")
                     .press("Restore")
@@ -283,14 +295,13 @@ class ConsoleJourneys {
             admin.open("users?who=ann&action=read&volume=photos&key=team/ann/cv.txt")
                     .shows("#why", "Allowed: grant photos/team/ann:ReadWrite of ann")
                     .check("users");
-            admin.follow("ann")
-                    .press("Replace the key")
-                    .press("Replace")
-                    .reports("has a new key")
-                    .field("Suspended")
-                    .check();
-            admin.press("Save user").reports("User ann is saved");
+            admin.follow("ann").press("Replace the key").press("Replace").reports("The former one works");
+            ann.open("files").shows(".account", "ann");
+            admin.press("Replace the key").field("End the former key now").check();
+            admin.check("replace-key").press("Replace").reports("The former one has ended");
             ann.open("files").shows("h1", "Sign in");
+            admin.field("Suspended").check();
+            admin.press("Save user").reports("User ann is saved");
         }
     }
 
@@ -320,6 +331,15 @@ class ConsoleJourneys {
 
             String link = tab.page.locator("#outcome pre").first().textContent();
             assertThat(friend.page.request().get(link).text()).isEqualTo("soup");
+
+            friend.page.context().addCookies(tab.page.context().cookies());
+            friend.open("files").shows(".account", "staff");
+            tab.press("Sign out").shows("body", "ended");
+            assertThat(tab.page.url()).contains("/logout?client_id=console&id_token_hint=");
+            for (int server = 0; server < 2; server++) {
+                friend.open("files").shows("h1", "Sign in");
+            }
+
             site.send("DELETE", "/storage/users/staff", "");
             await().pollInSameThread()
                     .until(() -> friend.page.request().get(link).status() == 403);
@@ -354,7 +374,16 @@ class ConsoleJourneys {
                     .press("Uncordon")
                     .reports("takes replicas again");
             tab.press("Drain").press("Drain").shows("dialog[open] .error", "replicas");
-            tab.open("").shows("h1", "All is well").shows("#plots", "Written").check("overview");
+            tab.open("")
+                    .shows("h1", "All is well")
+                    .shows("#plots", "Written")
+                    .shows(".tiles", "shared by nodes")
+                    .check("overview");
+            assertThat(new ObjectMapper()
+                            .readTree(site.send("GET", "/storage/cluster", ""))
+                            .path("capacityBytes")
+                            .asLong())
+                    .isCloseTo(Files.getFileStore(directory).getTotalSpace(), withinPercentage(1));
             site.cluster.run("node", "stop", "node-1", "--signal", "KILL").succeeded();
             tab.shows(".verdict", "Storage node local-node-1 does not answer", "Runbook")
                     .shows("h1", "Working, but needs attention")

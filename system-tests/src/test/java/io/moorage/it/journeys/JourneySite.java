@@ -11,6 +11,7 @@ import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserType;
 import com.microsoft.playwright.Playwright;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
+import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
@@ -30,10 +31,12 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -111,6 +114,22 @@ final class JourneySite implements AutoCloseable {
         TestCertificates authority = new TestCertificates();
         issuer = new TestIssuer.Server(authority, directory);
         running.add(issuer);
+        issuer.flow()
+                .sendIss()
+                .offerSignOut()
+                .demandSecret("client_secret_basic", "s3cret")
+                .limitScopes(List.of("openid", "profile", "groups"), List.of("openid", "profile"))
+                .splitClaims(Map.of(), Map.of("sub", "ann", "groups", List.of("staff")));
+        kubernetes
+                .resource(new SecretBuilder()
+                        .withNewMetadata()
+                        .withName("issuer-client")
+                        .endMetadata()
+                        .addToData(
+                                "clientSecret",
+                                Base64.getEncoder().encodeToString("\uFEFFs3cret\r\n".getBytes(StandardCharsets.UTF_8)))
+                        .build())
+                .create();
         kubernetes
                 .resource(new ConfigMapBuilder()
                         .withNewMetadata()
@@ -120,7 +139,8 @@ final class JourneySite implements AutoCloseable {
                         .build())
                 .create();
         changeApi("{\"oidc\": [{\"issuer\": \"" + issuer.issuer().url()
-                + "\", \"audience\": \"console\", \"caConfigMap\": \"issuer-ca\"}]}");
+                + "\", \"audience\": \"console\", \"caConfigMap\": \"issuer-ca\","
+                + " \"clientSecretRef\": {\"name\": \"issuer-client\"}}]}");
     }
 
     /** Merges JSON into spec.api of the StorageCluster. */

@@ -2,14 +2,14 @@ package io.moorage.api.security.token;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import com.nimbusds.jose.util.JSONObjectUtils;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
+import io.moorage.api.security.token.IssuerClient.IssuedTokens;
+import io.moorage.api.security.token.TokenVerifier.ClientSecret;
 import io.moorage.api.security.token.TokenVerifier.Identity;
 import io.moorage.api.security.token.TokenVerifier.OidcIssuer;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.Hashes;
-import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import java.io.IOException;
@@ -17,35 +17,57 @@ import java.security.SecureRandom;
 import java.text.ParseException;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Signs a browser in at an OpenID Connect issuer: the authorization code flow (OpenID Connect Core 1.0, section 3.1) of a public client
- * with PKCE (RFC 7636). The client id is the issuer's audience. Thread-safe.
+ * Signs a browser in at an OpenID Connect issuer: the authorization code flow (OpenID Connect Core 1.0, section 3.1) with PKCE (RFC 7636),
+ * and with a client secret if one is configured. The client id is the issuer's audience.
+ *
+ * <p>A hostile issuer can send the browser on to an honest one, to be given that one's code (mix-up: RFC 9700, section 4.4). So each answer
+ * must show its issuer: by the parameter {@code iss}, or else by a callback that no other issuer has. The plain callback without {@code iss}
+ * stands for the first issuer of the list, so that adding an issuer changes no registration.
+ *
+ * <p>Methods throw {@link MoorageException} UNAVAILABLE if the issuer does not answer, or the client secret is missing. Thread-safe.
  */
 @NullMarked
 public final class CodeFlow {
+    /** Marks the ID tokens of this flow, which are no bearer tokens. */
+    static final String NONCE_PREFIX = "moorage-console.";
+
+    private static final Logger LOG = LoggerFactory.getLogger(CodeFlow.class);
     private static final Duration DISCOVERY_MAX_AGE = Duration.ofMinutes(1);
     private static final int RANDOM_BYTES = 32;
 
-    /** Scopes that carry the usual claims for names and groups. An issuer is asked for those that it supports. */
+    /** Scopes that carry the usual claims for names and groups, the most dispensable last. An issuer is asked for those that it lists. */
     private static final List<String> SCOPES = List.of("profile", "email", "groups");
 
     /** What the browser keeps, encrypted, while it is at the issuer. */
     public record Attempt(
-            String issuer, String audience, String redirectUri, String state, String nonce, String verifier) {}
+            String issuer,
+            String audience,
+            String redirectUri,
+            List<String> scopes,
+            String state,
+            String nonce,
+            String verifier) {}
 
-    private record Endpoints(String authorization, String token, String scope) {}
+    /**
+     * A completed sign-in.
+     *
+     * @param signOutUrls pages of the issuer that end the user's session there: the best and longest first; none if it has no such page
+     */
+    public record SignedIn(Identity identity, List<String> signOutUrls) {}
 
     private final TokenVerifier tokens;
     private final SecureRandom random = new SecureRandom();
-    private final Cache<OidcIssuer, Endpoints> discovered = Caffeine.newBuilder()
+    private final Cache<OidcIssuer, IssuerClient> discovered = Caffeine.newBuilder()
             .expireAfterWrite(DISCOVERY_MAX_AGE)
             .maximumSize(100)
             .build();
@@ -58,106 +80,176 @@ public final class CodeFlow {
         return tokens.issuers();
     }
 
-    /** Begins a sign-in, after which the issuer sends the browser to an absolute URL that is registered there. */
-    public Attempt begin(String issuer, String audience, String redirectUri) {
-        return new Attempt(issuer, audience, redirectUri, draw(), draw(), draw());
+    /**
+     * Begins a sign-in.
+     *
+     * @param callback absolute URL. An issuer that needs its own gets it with "-" and 16 hexadecimal digits
+     */
+    public Attempt begin(String url, String audience, String callback) throws InvalidTokenException {
+        OidcIssuer issuer = issuer(url, audience);
+        // Fails before the user has typed a password.
+        clientSecret(issuer);
+        IssuerClient client = client(issuer);
+        boolean sharesCallback = client.sendsIss()
+                || issuers().stream().limit(1).allMatch(first -> first.url().equals(url));
+        return attempt(
+                issuer,
+                sharesCallback ? callback : callback + "-" + HexFormat.of().formatHex(Hashes.sha256(url), 0, 8),
+                Stream.concat(Stream.of("openid"), SCOPES.stream().filter(client::listsScope))
+                        .toList());
     }
 
     /**
-     * Returns the page of the issuer to which the browser must go.
-     *
-     * @throws MoorageException UNAVAILABLE if the issuer does not answer, or has no such page
+     * Returns the attempt that follows the error {@code invalid_scope}; empty if no scope can be left out. Keycloak lists the scopes of all
+     * clients of a realm, and refuses those that this client lacks.
      */
+    public Optional<Attempt> withFewerScopes(Attempt refused) throws InvalidTokenException {
+        List<String> scopes = refused.scopes();
+        return scopes.size() <= 1
+                ? Optional.empty()
+                : Optional.of(attempt(issuer(refused), refused.redirectUri(), scopes.subList(0, scopes.size() - 1)));
+    }
+
+    private Attempt attempt(OidcIssuer issuer, String redirectUri, List<String> scopes) {
+        return new Attempt(issuer.url(), issuer.audience(), redirectUri, scopes, draw(), NONCE_PREFIX + draw(), draw());
+    }
+
+    /** Returns the page of the issuer to which the browser must go. */
     public String authorizationUrl(Attempt attempt) throws InvalidTokenException {
-        Endpoints endpoints = endpoints(issuer(attempt));
-        return endpoints.authorization()
-                + (endpoints.authorization().contains("?") ? "&" : "?")
-                + form(Map.of(
-                        "response_type", "code",
-                        "client_id", attempt.audience(),
-                        "redirect_uri", attempt.redirectUri(),
-                        "scope", endpoints.scope(),
-                        "state", attempt.state(),
-                        "nonce", attempt.nonce(),
-                        "code_challenge", base64(Hashes.sha256(attempt.verifier())),
-                        "code_challenge_method", "S256"));
+        OidcIssuer issuer = issuer(attempt);
+        try {
+            return client(issuer)
+                    .authorizationUrl(Map.of(
+                            "response_type", "code",
+                            "client_id", attempt.audience(),
+                            "redirect_uri", attempt.redirectUri(),
+                            "scope", String.join(" ", attempt.scopes()),
+                            "state", attempt.state(),
+                            "nonce", attempt.nonce(),
+                            "code_challenge", base64(Hashes.sha256(attempt.verifier())),
+                            "code_challenge_method", "S256"));
+        } catch (IOException e) {
+            throw unavailable(issuer, Reasons.of(e));
+        }
     }
 
     /**
-     * Exchanges the code that the browser brings back for an ID token, and verifies that. The caller has compared the state.
+     * Checks that an answer, also an error, comes from the issuer of the attempt.
      *
-     * @throws MoorageException UNAVAILABLE if the issuer does not answer
+     * @param callback last segment of the path at which the browser has arrived
+     * @param iss the parameter of that name; empty if there is none
      */
-    public Identity complete(Attempt attempt, String code) throws InvalidTokenException {
+    public void checkSender(Attempt attempt, String callback, String iss) throws InvalidTokenException {
+        boolean isNamed = iss.isEmpty() ? !client(issuer(attempt)).sendsIss() : iss.equals(attempt.issuer());
+        if (!isNamed || !attempt.redirectUri().endsWith("/" + callback)) {
+            throw InvalidTokenException.invalid("this sign-in began at issuer '" + attempt.issuer()
+                    + "', but the answer does not show that it comes from there; tell your administrator");
+        }
+    }
+
+    /** Exchanges a code for an ID token, and verifies that. The caller has compared the state, and called {@link #checkSender}. */
+    public SignedIn complete(Attempt attempt, String code) throws InvalidTokenException {
         OidcIssuer issuer = issuer(attempt);
-        String request = form(Map.of(
-                "grant_type", "authorization_code",
-                "client_id", attempt.audience(),
-                "redirect_uri", attempt.redirectUri(),
-                "code", code,
-                "code_verifier", attempt.verifier()));
+        IssuerClient client = client(issuer);
         try {
-            Map<String, Object> answer = JSONObjectUtils.parse(new HttpsDocuments(issuer.caCertificates())
-                    .post(endpoints(issuer).token(), request));
-            String token = JSONObjectUtils.getString(answer, "id_token");
-            if (token == null) {
-                throw InvalidTokenException.invalid(
-                        "the issuer gave no ID token (" + answer.getOrDefault("error_description", answer.get("error"))
-                                + "); the client '" + attempt.audience() + "' must be a public client with PKCE");
-            }
-            Identity identity = tokens.verify(token);
-            JWTClaimsSet claims = SignedJWT.parse(token).getJWTClaimsSet();
-            if (!identity.issuer().equals(issuer.url())
-                    || !claims.getAudience().contains(issuer.audience())
-                    || !attempt.nonce().equals(claims.getClaim("nonce"))) {
+            IssuedTokens issued = client.redeem(
+                    Map.of(
+                            "grant_type",
+                            "authorization_code",
+                            "redirect_uri",
+                            attempt.redirectUri(),
+                            "code",
+                            code,
+                            "code_verifier",
+                            attempt.verifier()),
+                    clientSecret(issuer));
+            JWTClaimsSet claims = tokens.verify(issuer, SignedJWT.parse(issued.idToken()));
+            if (!attempt.nonce().equals(claims.getClaim("nonce"))) {
                 throw InvalidTokenException.invalid("the ID token belongs to another sign-in; sign in again");
             }
-            return identity;
+            // Without post_logout_redirect_uri, which would need a registration.
+            List<String> signOutUrls = Stream.of(
+                            Map.of("client_id", issuer.audience(), "id_token_hint", issued.idToken()),
+                            Map.of("client_id", issuer.audience()))
+                    .flatMap(parameters -> client.signOutUrl(parameters).stream())
+                    .toList();
+            return new SignedIn(
+                    TokenVerifier.user(issuer, withUserInfo(issuer, claims, issued.accessToken())), signOutUrls);
         } catch (IOException | ParseException e) {
-            throw unavailable(issuer, e);
+            throw unavailable(issuer, Reasons.of(e));
         }
+    }
+
+    /** Adds the name and the groups if the ID token lacks them, as it may (OpenID Connect Core 1.0, section 5.4) and does at Okta. */
+    private JWTClaimsSet withUserInfo(OidcIssuer issuer, JWTClaimsSet claims, String accessToken)
+            throws InvalidTokenException {
+        boolean hasName = claims.getClaim(issuer.usernameClaim()) != null;
+        boolean hasGroups = claims.getClaim(issuer.groupsClaim()) != null;
+        Optional<JWTClaimsSet> info;
+        try {
+            info = hasName && hasGroups ? Optional.empty() : client(issuer).userInfo(accessToken);
+        } catch (IOException | ParseException e) {
+            if (!hasName) {
+                throw unavailable(issuer, Reasons.of(e));
+            }
+            // Groups only add rights, and some issuers have none.
+            LOG.warn("cannot ask issuer '{}' for the groups of a user: {}", issuer.url(), Reasons.of(e));
+            return claims;
+        }
+        if (info.isEmpty()) {
+            return claims;
+        }
+        if (!claims.getSubject().equals(info.get().getSubject())) {
+            throw InvalidTokenException.invalid(
+                    "the issuer's UserInfo endpoint describes another user (claim sub) than its ID token; tell your administrator");
+        }
+        JWTClaimsSet.Builder all = new JWTClaimsSet.Builder(claims);
+        if (!hasName) {
+            all.claim(issuer.usernameClaim(), info.get().getClaim(issuer.usernameClaim()));
+            Optional.ofNullable(info.get().getClaim("email_verified"))
+                    .ifPresent(value -> all.claim("email_verified", value));
+        }
+        if (!hasGroups) {
+            all.claim(issuer.groupsClaim(), info.get().getClaim(issuer.groupsClaim()));
+        }
+        return all.build();
+    }
+
+    private String clientSecret(OidcIssuer issuer) {
+        ClientSecret secret = tokens.clientSecret(issuer);
+        if (!secret.problem().isEmpty()) {
+            throw unavailable(issuer, secret.problem());
+        }
+        return secret.value();
     }
 
     private OidcIssuer issuer(Attempt attempt) throws InvalidTokenException {
-        return issuers().stream()
-                .filter(issuer -> issuer.url().equals(attempt.issuer())
-                        && issuer.audience().equals(attempt.audience()))
-                .findFirst()
-                .orElseThrow(() -> InvalidTokenException.invalid(
-                        "issuer '" + attempt.issuer() + "' is not in spec.api.oidc of the StorageCluster"));
+        return issuer(attempt.issuer(), attempt.audience());
     }
 
-    private Endpoints endpoints(OidcIssuer issuer) {
+    private OidcIssuer issuer(String url, String audience) throws InvalidTokenException {
+        return issuers().stream()
+                .filter(issuer -> issuer.url().equals(url) && issuer.audience().equals(audience))
+                .findFirst()
+                .orElseThrow(() -> InvalidTokenException.invalid(
+                        "issuer '" + url + "' is not in spec.api.oidc of the StorageCluster"));
+    }
+
+    private IssuerClient client(OidcIssuer issuer) {
         return discovered.get(issuer, CodeFlow::discover);
     }
 
-    private static Endpoints discover(OidcIssuer issuer) {
+    private static IssuerClient discover(OidcIssuer issuer) {
         try {
-            Map<String, Object> document = JSONObjectUtils.parse(
-                    new HttpsDocuments(issuer.caCertificates()).get(TokenIssuer.discoveryUrl(issuer.url())));
-            List<String> supported =
-                    Objects.requireNonNullElse(JSONObjectUtils.getStringList(document, "scopes_supported"), List.of());
-            return new Endpoints(
-                    endpoint(document, "authorization_endpoint"),
-                    endpoint(document, "token_endpoint"),
-                    Stream.concat(Stream.of("openid"), SCOPES.stream().filter(supported::contains))
-                            .collect(Collectors.joining(" ")));
+            return new IssuerClient(issuer);
         } catch (IOException | ParseException e) {
-            throw unavailable(issuer, e);
+            throw unavailable(issuer, Reasons.of(e));
         }
     }
 
-    private static String endpoint(Map<String, Object> document, String name) throws IOException {
-        if (document.get(name) instanceof String url && url.startsWith("https://")) {
-            return url;
-        }
-        throw new IOException("its discovery document has no https URL in " + name);
-    }
-
-    private static MoorageException unavailable(OidcIssuer issuer, Exception cause) {
+    private static MoorageException unavailable(OidcIssuer issuer, String reason) {
         return new MoorageException(
-                ErrorCode.ERROR_CODE_UNAVAILABLE,
-                "cannot sign in at issuer '" + issuer.url() + "': " + Reasons.of(cause));
+                ErrorCode.ERROR_CODE_UNAVAILABLE, "cannot sign in at issuer '" + issuer.url() + "': " + reason);
     }
 
     private String draw() {
@@ -168,12 +260,5 @@ public final class CodeFlow {
 
     private static String base64(byte[] bytes) {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
-    }
-
-    private static String form(Map<String, String> fields) {
-        return new TreeMap<>(fields)
-                .entrySet().stream()
-                        .map(field -> field.getKey() + "=" + PercentCoding.encode(field.getValue()))
-                        .collect(Collectors.joining("&"));
     }
 }

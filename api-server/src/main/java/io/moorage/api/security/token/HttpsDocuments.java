@@ -30,7 +30,12 @@ final class HttpsDocuments implements TokenVerifier.Documents {
 
     @Override
     public String get(String url) throws IOException {
-        HttpsURLConnection connection = open(url);
+        return get(url, "");
+    }
+
+    /** Gets a document with a header Authorization, unless that is empty. */
+    String get(String url, String authorization) throws IOException {
+        HttpsURLConnection connection = open(url, authorization);
         try {
             if (connection.getResponseCode() / 100 != 2) {
                 throw new IOException("HTTP " + connection.getResponseCode() + " for " + url);
@@ -42,8 +47,8 @@ final class HttpsDocuments implements TokenVerifier.Documents {
     }
 
     /** Posts a form. Returns the document of a refusal too, because it has the reason (RFC 6749, section 5.2). */
-    String post(String url, String form) throws IOException {
-        HttpsURLConnection connection = open(url);
+    String post(String url, String form, String authorization) throws IOException {
+        HttpsURLConnection connection = open(url, authorization);
         try {
             connection.setDoOutput(true);
             connection.setRequestProperty("Content-Type", "application/x-www-form-urlencoded");
@@ -61,7 +66,7 @@ final class HttpsDocuments implements TokenVerifier.Documents {
         }
     }
 
-    private HttpsURLConnection open(String url) throws IOException {
+    private HttpsURLConnection open(String url, String authorization) throws IOException {
         if (!url.startsWith("https://")) {
             throw new IOException("'" + url + "' must be an https URL");
         }
@@ -69,6 +74,13 @@ final class HttpsDocuments implements TokenVerifier.Documents {
         connection.setConnectTimeout(CONNECT_TIMEOUT_MS);
         connection.setReadTimeout(READ_TIMEOUT_MS);
         connection.setInstanceFollowRedirects(false);
+        if (!authorization.isEmpty()) {
+            // The JDK would quote a malformed value in its exception.
+            if (!authorization.matches("[ -~]+")) {
+                throw new IOException("the credentials for " + url + " do not fit into a header");
+            }
+            connection.setRequestProperty("Authorization", authorization);
+        }
         if (!caCertificates.isEmpty()) {
             try {
                 connection.setSSLSocketFactory(

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -54,6 +55,7 @@ public final class TokenVerifier {
      * @param groupsClaim claim with the names of the user's groups
      * @param prefix put before the names of users and groups, so that no issuer can name those of another
      * @param caCertificates PEM certificates that the issuer's own is verified with; empty: those of the JDK
+     * @param clientSecretName Secret with the console's client secret; empty for a public client
      */
     public record OidcIssuer(
             String url,
@@ -61,7 +63,28 @@ public final class TokenVerifier {
             String usernameClaim,
             String groupsClaim,
             String prefix,
-            String caCertificates) {}
+            String caCertificates,
+            String clientSecretName) {
+        /** An issuer at which the console is a public client. */
+        public OidcIssuer(
+                String url,
+                String audience,
+                String usernameClaim,
+                String groupsClaim,
+                String prefix,
+                String caCertificates) {
+            this(url, audience, usernameClaim, groupsClaim, prefix, caCertificates, "");
+        }
+    }
+
+    /** A client secret, or the reason why there is none. The other field is empty. */
+    public record ClientSecret(String value, String problem) {
+        /** Leaves out the secret, because logs may contain this. */
+        @Override
+        public String toString() {
+            return "ClientSecret[" + problem + "]";
+        }
+    }
 
     /** Gets the JSON documents of an issuer. */
     @FunctionalInterface
@@ -72,13 +95,22 @@ public final class TokenVerifier {
 
     private final Supplier<List<OidcIssuer>> configured;
     private final TokenIssuer kubernetes;
+    private final Function<String, ClientSecret> clientSecrets;
     private final Map<OidcIssuer, TokenIssuer> issuers = new ConcurrentHashMap<>();
+
+    /** For issuers without client secrets. */
+    public TokenVerifier(Supplier<List<OidcIssuer>> issuers, Documents kubernetes) {
+        this(issuers, kubernetes, name -> new ClientSecret("", "this server reads no Secrets"));
+    }
 
     /**
      * @param issuers called for every token, because they can change at any time
      * @param kubernetes gets paths of the Kubernetes API
+     * @param clientSecrets by the name of their Secret
      */
-    public TokenVerifier(Supplier<List<OidcIssuer>> issuers, Documents kubernetes) {
+    public TokenVerifier(
+            Supplier<List<OidcIssuer>> issuers, Documents kubernetes, Function<String, ClientSecret> clientSecrets) {
+        this.clientSecrets = clientSecrets;
         this.configured = issuers;
         this.kubernetes = TokenIssuer.kubernetes(AUDIENCE, kubernetes);
     }
@@ -94,18 +126,32 @@ public final class TokenVerifier {
         }
         try {
             SignedJWT jwt = SignedJWT.parse(token);
-            List<OidcIssuer> trusted = configured.get();
-            issuers.keySet().retainAll(trusted);
-            Optional<OidcIssuer> issuer = issuer(trusted, jwt.getJWTClaimsSet());
+            Optional<OidcIssuer> issuer = issuer(configured.get(), jwt.getJWTClaimsSet());
             if (issuer.isEmpty()) {
                 return serviceAccount(kubernetes.verify(jwt));
             }
-            return user(
-                    issuer.get(),
-                    issuers.computeIfAbsent(issuer.get(), TokenVerifier::open).verify(jwt));
+            JWTClaimsSet claims = verify(issuer.get(), jwt);
+            // Signing out puts such a token into a URL, and so into the browser's history.
+            if (claims.getClaim("nonce") instanceof String nonce && nonce.startsWith(CodeFlow.NONCE_PREFIX)) {
+                throw InvalidTokenException.invalid(
+                        "the token was issued for a sign-in to the console; get another one from its issuer");
+            }
+            return user(issuer.get(), claims);
         } catch (ParseException e) {
             throw InvalidTokenException.invalid("the token is not a signed JWT, or one of its claims has a wrong type");
         }
+    }
+
+    /** Verifies a token of one issuer, whose claims need not name a user. */
+    JWTClaimsSet verify(OidcIssuer issuer, SignedJWT token) throws InvalidTokenException, ParseException {
+        issuers.keySet().retainAll(configured.get());
+        return issuers.computeIfAbsent(issuer, TokenVerifier::open).verify(token);
+    }
+
+    ClientSecret clientSecret(OidcIssuer issuer) {
+        return issuer.clientSecretName().isEmpty()
+                ? new ClientSecret("", "")
+                : clientSecrets.apply(issuer.clientSecretName());
     }
 
     private static TokenIssuer open(OidcIssuer issuer) {
@@ -132,7 +178,7 @@ public final class TokenVerifier {
         return identity(claims.getSubject(), claims, List.of(subject));
     }
 
-    private static Identity user(OidcIssuer issuer, JWTClaimsSet claims) throws InvalidTokenException, ParseException {
+    static Identity user(OidcIssuer issuer, JWTClaimsSet claims) throws InvalidTokenException, ParseException {
         String claim = issuer.usernameClaim();
         String name = claims.getStringClaim(claim);
         if (name == null || name.isBlank() || name.length() > MAX_NAME_LENGTH || !isPrintable(name)) {

@@ -52,7 +52,7 @@ public final class UsersInMemory implements Users {
     }
 
     @Override
-    public AccessKey rotateKey(String name) {
+    public AccessKey rotateKey(String name, boolean revokesFormer) {
         throw new UnsupportedOperationException();
     }
 

@@ -22,6 +22,7 @@ import io.moorage.crds.ApiSpec;
 import io.moorage.crds.ApiSpec.ApiAutoscaling;
 import io.moorage.crds.ApiSpec.OidcIssuer;
 import io.moorage.crds.ApiSpec.ServiceType;
+import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The objects of a cluster's API servers other than their Deployment: configuration, network, permissions, scaling. */
 public final class ApiServerResources {
@@ -212,7 +214,7 @@ public final class ApiServerResources {
     /**
      * What the API servers may do in Kubernetes, in their own namespace only: read StorageClusters, Volumes and
      * StorageUsers, list backups, change Volumes and their own StorageCluster, and read the Secrets of the cluster's users and cold stores and
-     * the ConfigMaps that spec.api.oidc names. They can change StorageUsers only with spec.api.manageUsers, because an attacker who controls
+     * the ConfigMaps and Secrets that spec.api.oidc names. They can change StorageUsers only with spec.api.manageUsers, because an attacker who controls
      * an API server can then keep access by a user of their own.
      *
      * <p>A Role cannot restrict which fields they change. The chart's admission policy does: only spec.nodes and
@@ -237,7 +239,14 @@ public final class ApiServerResources {
         rules.add(rule(Moorage.GROUP, List.of(CLUSTERS), "patch")
                 .withResourceNames(cluster.getMetadata().getName())
                 .build());
-        addRead(rules, "secrets", userSecrets);
+        Stream<String> clientSecrets = cluster.getSpec().api().oidc().stream()
+                .map(OidcIssuer::clientSecretRef)
+                .filter(Objects::nonNull)
+                .map(Reference::name);
+        addRead(
+                rules,
+                "secrets",
+                Stream.concat(userSecrets.stream(), clientSecrets).distinct().toList());
         addRead(
                 rules,
                 "configmaps",

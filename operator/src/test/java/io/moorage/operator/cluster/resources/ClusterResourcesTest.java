@@ -15,6 +15,9 @@ import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.rbac.PolicyRule;
 import io.fabric8.kubernetes.api.model.rbac.Role;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.moorage.crds.ApiSpecBuilder;
+import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.OidcIssuerBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
@@ -98,6 +101,23 @@ class ClusterResourcesTest {
                 "moorage:test", 7, new Evictions(true, List.of()), Examples.LEAST.platform(), List.of());
         assertThat(StorageNodeStatefulSet.of(more, seven).getSpec().getTemplate())
                 .isEqualTo(before.getSpec().getTemplate());
+    }
+
+    @Test
+    void apiServersMayReadTheClientSecretsOfIssuers() {
+        StorageCluster cluster = Examples.minimal();
+        cluster.setSpec(StorageClusterSpecBuilder.builder(cluster.getSpec())
+                .api(ApiSpecBuilder.builder()
+                        .oidc(List.of(
+                                OidcIssuerBuilder.builder()
+                                        .clientSecretRef(new Reference("login"))
+                                        .build(),
+                                OidcIssuerBuilder.builder().build()))
+                        .build())
+                .build());
+        assertThat(secretRules(ApiServerResources.role(cluster, List.of("one"))))
+                .flatExtracting(PolicyRule::getResourceNames)
+                .containsExactly("one", "login");
     }
 
     @Test

@@ -1,0 +1,35 @@
+package io.moorage.console.signin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.moorage.console.signin.Logins.Login;
+import io.moorage.console.signin.Logins.SignInOrigin;
+import io.moorage.console.signin.SignOuts.EndedLogins;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class SignOutsTest {
+    private static Login login(int beganMs) {
+        return new Login(new SignInOrigin("key", "", "", List.of()), "token" + beganMs, beganMs, "");
+    }
+
+    @Test
+    void manySignOutsStayEndedInBoundedSpace() {
+        List<Login> logins = IntStream.rangeClosed(1, 200)
+                .mapToObj(i -> login(1000 + i * 37 % 211))
+                .toList();
+        EndedLogins ended = EndedLogins.NONE;
+        for (Login login : logins) {
+            ended = ended.with(login);
+        }
+        assertThat(logins).allMatch(ended::contains);
+        assertThat(ended.beganMs()).hasSizeLessThanOrEqualTo(SignOuts.MAX_LOGINS);
+        assertThat(ended.contains(login(2000))).isFalse();
+        assertThat(ended.hasExpired(Instant.ofEpochMilli(2000).plus(Logins.MAX_AGE)))
+                .isFalse();
+        assertThat(ended.hasExpired(Instant.EPOCH.plus(Logins.MAX_AGE.multipliedBy(2))))
+                .isTrue();
+    }
+}
