@@ -10,6 +10,8 @@ home=$(cd "$(dirname "$0")/../.." && pwd) work=$(mktemp -d) port=${TOUR_PORTS:-2
 unset "${!AWS_@}" MOORAGE_API MOORAGE_CREDENTIALS
 export MOORAGE_DATA=$work/cluster AWS_CONFIG_FILE=/dev/null AWS_EC2_METADATA_DISABLED=true
 substitutions=(-e "s|~/.moorage|$MOORAGE_DATA|" -e "s|moorage up\$|& --port-base $port|" -e "s|:8000|:$port|" -e "s|:9000|:$((port + 70))|")
+# The answer "no" has the exit code 4.
+substitutions+=(-e "s/.*moorage can ann write.*/answer=0; & || answer=\$?; [ \$answer = 4 ]/")
 finish() {
   local code=$?
   show_failed_section
