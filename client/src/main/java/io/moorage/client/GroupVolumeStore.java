@@ -192,12 +192,16 @@ record GroupVolumeStore(
 
     @Override
     public int storeFormat() {
-        if (directory.recentSnapshot().group(volume.group()).isEmpty()) {
+        return StoreFormats.find(EntryEncryption.FORMAT, recentFormat(), () -> {
             directory.refresh();
-        }
+            return recentFormat();
+        });
+    }
+
+    private int recentFormat() {
         return directory
                 .recentSnapshot()
-                .group(volume.group())
+                .group(directory.current(volume.group()))
                 .map(home -> home.description().getStoreFormat())
                 .orElse(0);
     }

@@ -23,7 +23,11 @@ import java.util.Optional;
  * is retried takes effect once. Every method throws {@link MoorageException}. Thread-safe.
  */
 public interface VersionedStore {
-    /** Returns the store format that the home group had a moment ago; 0 if that is not known. */
+    /**
+     * Returns the store format of the home group. One in which entries can name a key of the cluster may be a few seconds old.
+     *
+     * @throws MoorageException UNAVAILABLE if it is not known
+     */
     int storeFormat();
 
     /**
