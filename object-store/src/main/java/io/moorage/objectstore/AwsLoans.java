@@ -19,6 +19,7 @@ import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.services.sts.model.Credentials;
+import software.amazon.awssdk.services.sts.model.PackedPolicyTooLargeException;
 
 /**
  * Lends an IAM role as a session with a session policy, which has only the permissions that both the role and that policy allow
@@ -95,6 +96,15 @@ final class AwsLoans {
                             .durationSeconds(SECONDS)
                             .policy(policy))
                     .credentials();
+        } catch (PackedPolicyTooLargeException e) {
+            // Session tags and the policy share one limit, of which the tags of Pod Identity take about three quarters
+            // (aws/containers-roadmap#2413).
+            throw new IOException(
+                    "AWS issues no session: " + StoreFailures.describe(e)
+                            + "; the session tags of EKS Pod Identity leave too little room for the policy:"
+                            + " set disableSessionTags on the operator's association and restart the operator, or "
+                            + Loan.REMEDY,
+                    e);
         } catch (SdkException e) {
             throw new IOException(
                     "AWS issues no session: " + StoreFailures.describe(e)

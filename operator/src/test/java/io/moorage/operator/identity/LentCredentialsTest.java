@@ -173,6 +173,18 @@ class LentCredentialsTest {
         if (action.equals("AssumeRole") && form(request).get("Policy").contains(":::copy")) {
             return Response.of(403, element("ErrorResponse", element("Error", element("Code", "AccessDenied"))));
         }
+        if (action.equals("AssumeRole") && form(request).get("Policy").contains("/long/")) {
+            return Response.of(
+                    400,
+                    element(
+                            "ErrorResponse",
+                            element(
+                                    "Error",
+                                    element("Code", "PackedPolicyTooLarge")
+                                            + element(
+                                                    "Message",
+                                                    "Packed policy consumes 118% of allotted space, please use smaller policy."))));
+        }
         String result = action.equals("GetCallerIdentity")
                 ? element("Arn", "arn:aws:sts::111122223333:assumed-role/moorage/eks-pod")
                 : element(
@@ -276,6 +288,7 @@ class LentCredentialsTest {
                         "https://store.test/"),
                 "s3://backups/photos",
                 "s3://copy",
+                "s3://backups/photos/long",
                 "gs://backups",
                 "azblob://shared/photos");
         assertThat(lent)
@@ -283,6 +296,9 @@ class LentCredentialsTest {
                 .doesNotContain(OWN);
         assertThat(awsCalls("AssumeRole").get(0)).containsEntry("RoleArn", "arn:aws:iam::111122223333:role/moorage");
         assertThat(awsCalls("AssumeRole").get(0).get("Policy")).contains("\"arn:aws:s3:::backups/photos/*\"");
+        assertThat(line(lent, "s3://backups/photos/long fails"))
+                .contains("118%", "disableSessionTags")
+                .doesNotContain("trust itself");
         assertThat(line(lent, "s3://copy fails"))
                 .contains("AccessDenied", "trust itself", "spec.mover.serviceAccountAnnotations");
     }
