@@ -1,5 +1,6 @@
 package io.moorage.api.feed;
 
+import io.moorage.protocol.PercentCoding;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.NullMarked;
@@ -39,8 +40,18 @@ public record NotificationRule(
         return name.substring(name.lastIndexOf(':') + 1).toLowerCase(Locale.ROOT);
     }
 
+    /** AWS takes the values of a filter URL-encoded (user guide, "Object key name filtering"), MinIO as they are. Both match. */
     public boolean selects(String key) {
-        return key.startsWith(prefix) && key.endsWith(suffix);
+        return (key.startsWith(prefix) || key.startsWith(decoded(prefix)))
+                && (key.endsWith(suffix) || key.endsWith(decoded(suffix)));
+    }
+
+    private static String decoded(String value) {
+        try {
+            return PercentCoding.decodeQuery(value);
+        } catch (IllegalArgumentException e) {
+            return value;
+        }
     }
 
     /** Whether the rule asks for an event such as ObjectCreated:Put. */

@@ -47,8 +47,12 @@ public final class S3EventJson {
                     .ifPresent(md5 -> object.put("eTag", HexFormat.of().formatHex(md5.toByteArray())));
             object.put("versionId", Long.toString(change.getVersion()));
         }
-        object.put("sequencer", String.format(Locale.ROOT, "%016X%08X", change.getVersion(), change.getOrdinal()));
+        object.put("sequencer", sequencer(change));
         return object;
+    }
+
+    private static String sequencer(Change change) {
+        return String.format(Locale.ROOT, "%016X%08X", change.getVersion(), change.getOrdinal());
     }
 
     /** Returns a modifiable record. */
@@ -74,8 +78,9 @@ public final class S3EventJson {
         json.put("eventTime", Instant.ofEpochMilli(change.getTimeMs()).toString());
         json.put("eventName", event);
         json.put("userIdentity", Map.of("principalId", ""));
-        json.put("requestParameters", Map.of("sourceIPAddress", ""));
-        json.put("responseElements", Map.of());
+        // The feed knows neither the client nor its request, but AWS's parsers demand an address and both ids.
+        json.put("requestParameters", Map.of("sourceIPAddress", "0.0.0.0"));
+        json.put("responseElements", Map.of("x-amz-request-id", sequencer(change), "x-amz-id-2", sequencer(change)));
         json.put("s3", s3);
         return json;
     }

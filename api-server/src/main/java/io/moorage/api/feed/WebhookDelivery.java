@@ -191,7 +191,11 @@ public final class WebhookDelivery implements AutoCloseable {
                     .apply(volume.get())
                     .changes(
                             new ChangeQuery(
-                                    Optional.ofNullable(position).map(Position::parse), webhook.prefix(), BATCH, false),
+                                    Optional.ofNullable(position).map(Position::parse),
+                                    webhook.prefix(),
+                                    BATCH,
+                                    false,
+                                    !webhook.rules().isEmpty()),
                             Duration.ofSeconds(1));
         } catch (MoorageException e) {
             if (e.code() != ErrorCode.ERROR_CODE_COMPACTED) {

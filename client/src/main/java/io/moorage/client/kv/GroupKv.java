@@ -227,6 +227,7 @@ public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, V
                 .setPrefix(query.prefix())
                 .setLimit(query.limit())
                 .setKeysOnly(query.keysOnly())
+                .setNoncurrent(query.noncurrent())
                 .setFromOldest(query.after().isEmpty());
         query.after()
                 .ifPresent(

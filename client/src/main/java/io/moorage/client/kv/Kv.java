@@ -74,9 +74,14 @@ public interface Kv {
      * @param prefix of keys; "" = all
      * @param limit 1 to 1000
      * @param keysOnly leaves out values
+     * @param noncurrent includes removals of versions that leave their key as it is
      */
-    record ChangeQuery(Optional<Position> after, String prefix, int limit, boolean keysOnly) {
+    record ChangeQuery(Optional<Position> after, String prefix, int limit, boolean keysOnly, boolean noncurrent) {
         private static final int DEFAULT_LIMIT = 500;
+
+        public ChangeQuery(Optional<Position> after, String prefix, int limit, boolean keysOnly) {
+            this(after, prefix, limit, keysOnly, false);
+        }
 
         public static ChangeQuery after(Position position) {
             return new ChangeQuery(Optional.of(position), "", DEFAULT_LIMIT, false);
@@ -87,11 +92,11 @@ public interface Kv {
         }
 
         public ChangeQuery withPrefix(String value) {
-            return new ChangeQuery(after, value, limit, keysOnly);
+            return new ChangeQuery(after, value, limit, keysOnly, noncurrent);
         }
 
         public ChangeQuery from(Position position) {
-            return new ChangeQuery(Optional.of(position), prefix, limit, keysOnly);
+            return new ChangeQuery(Optional.of(position), prefix, limit, keysOnly, noncurrent);
         }
     }
 

@@ -44,7 +44,8 @@ final class FeedCalls {
                 request.getFromOldest(),
                 request.getPrefix(),
                 request.getLimit(),
-                request.getKeysOnly());
+                request.getKeysOnly(),
+                request.getNoncurrent());
         // The answer must reach the caller before its deadline.
         long until = Math.min(
                 System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.getWaitMs()),
@@ -78,7 +79,13 @@ final class FeedCalls {
             return CompletableFuture.completedFuture(page);
         }
         ChangesPage.Query next = new ChangesPage.Query(
-                page.nextVersion(), page.nextOrdinal(), false, query.prefix(), query.limit(), query.keysOnly());
+                page.nextVersion(),
+                page.nextOrdinal(),
+                false,
+                query.prefix(),
+                query.limit(),
+                query.keysOnly(),
+                query.noncurrent());
         // Back-off of 5 ms per poll, up to 50 ms: a busy volume with few matching changes must not be read for each
         // change.
         Executor again = polls == 0

@@ -32,6 +32,9 @@ import java.util.TreeMap;
  * same changes, and a reader can continue on any of them.
  */
 final class ChangeFeedWriter {
+    /** The first store format whose feed says which version a DeleteVersion removed. */
+    static final int REMOVED_VERSIONS_FORMAT = 12;
+
     private static final long DEFAULT_MAX_COUNT = 100_000;
     private static final long DEFAULT_MAX_VALUE_BYTES = 64L << 20;
 
@@ -83,8 +86,9 @@ final class ChangeFeedWriter {
      *
      * @param otherKey the other end of a rename or copy, or ""
      * @param deleteMarker whether the deletion left a delete marker
+     * @param removed the version that a client deleted for good, or null
      */
-    record Cause(ChangeKind kind, String otherKey, boolean deleteMarker) {
+    record Cause(ChangeKind kind, String otherKey, boolean deleteMarker, Entry removed) {
         static final Cause PUT = new Cause(ChangeKind.CHANGE_KIND_PUT);
         static final Cause APPENDED = new Cause(ChangeKind.CHANGE_KIND_APPENDED);
         static final Cause DELETED = new Cause(ChangeKind.CHANGE_KIND_DELETED);
@@ -92,8 +96,18 @@ final class ChangeFeedWriter {
         static final Cause RESTORED = new Cause(ChangeKind.CHANGE_KIND_RESTORED);
         static final Cause AMENDED = new Cause(ChangeKind.CHANGE_KIND_AMENDED);
 
+        static final Cause VERSION_REMOVED = new Cause(ChangeKind.CHANGE_KIND_VERSION_REMOVED);
+
+        Cause(ChangeKind kind, String otherKey, boolean deleteMarker) {
+            this(kind, otherKey, deleteMarker, null);
+        }
+
         private Cause(ChangeKind kind) {
             this(kind, "", false);
+        }
+
+        Cause byRemovalOf(Entry version) {
+            return new Cause(kind, otherKey, deleteMarker, version);
         }
 
         Cause withDeleteMarker() {
@@ -154,6 +168,10 @@ final class ChangeFeedWriter {
                 .setTimeMs(context.timeMs)
                 .setEntryKind(described == null ? EntryKind.ENTRY_KIND_FILE : described.getKind())
                 .setDeleteMarker(cause.deleteMarker());
+        if (cause.removed() != null && context.format() >= REMOVED_VERSIONS_FORMAT) {
+            change.setRemovedVersion(
+                    cause.removed().getVersioned() ? cause.removed().getVersion() : 0);
+        }
         if (now != null) {
             change.setSize(now.getSize()).setLeaseId(now.getLeaseId()).addAllDigests(now.getDigestsList());
             if (now.getExtentsCount() == 1 && now.getExtents(0).getInline()) {

@@ -10,6 +10,7 @@ import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeFeed;
+import io.moorage.protocol.v1.ChangeKind;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Failure;
@@ -42,9 +43,21 @@ public record ChangesPage(List<Change> changes, long nextVersion, int nextOrdina
      * @param fromOldest whether to begin with the oldest change that is kept, instead
      * @param limit 1 to 1000
      * @param keysOnly whether to leave out values
+     * @param noncurrent whether to include removals of versions that leave the key as it is
      */
     public record Query(
-            long afterVersion, int afterOrdinal, boolean fromOldest, String prefix, int limit, boolean keysOnly) {}
+            long afterVersion,
+            int afterOrdinal,
+            boolean fromOldest,
+            String prefix,
+            int limit,
+            boolean keysOnly,
+            boolean noncurrent) {
+        public Query(
+                long afterVersion, int afterOrdinal, boolean fromOldest, String prefix, int limit, boolean keysOnly) {
+            this(afterVersion, afterOrdinal, fromOldest, prefix, limit, keysOnly, false);
+        }
+    }
 
     /**
      * @param applied the newest version that the reader's state can hold
@@ -87,7 +100,8 @@ public record ChangesPage(List<Change> changes, long nextVersion, int nextOrdina
                 }
                 last = cursor.key();
                 Change record = Invariant.parse("a change", Change.parser(), cursor.value());
-                if (record.getKey().startsWith(query.prefix())) {
+                if (record.getKey().startsWith(query.prefix())
+                        && (query.noncurrent() || record.getKind() != ChangeKind.CHANGE_KIND_VERSION_REMOVED)) {
                     Change change = describe(record, last, query.keysOnly(), values);
                     bytes += change.getSerializedSize();
                     found.add(change);
@@ -105,7 +119,8 @@ public record ChangesPage(List<Change> changes, long nextVersion, int nextOrdina
                 .setOrdinal(Keys.ordinalOfChange(key))
                 .clearContent();
         boolean hasEntry = switch (record.getKind()) {
-            case CHANGE_KIND_DELETED, CHANGE_KIND_EXPIRED, CHANGE_KIND_RENAMED_FROM -> false;
+            case CHANGE_KIND_DELETED, CHANGE_KIND_EXPIRED, CHANGE_KIND_RENAMED_FROM, CHANGE_KIND_VERSION_REMOVED ->
+                false;
             default -> true;
         };
         if (hasEntry && !keysOnly) {

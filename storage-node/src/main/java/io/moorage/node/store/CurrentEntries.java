@@ -229,7 +229,7 @@ final class CurrentEntries {
         retire(volume, key, old, false);
         context.transaction.delete(Family.HEAD, Keys.entry(volume.id, key));
         Entry now = promoteNewest(volume, key, old);
-        publish(volume, key, old, now, now == null ? Cause.DELETED : Cause.RESTORED);
+        publish(volume, key, old, now, (now == null ? Cause.DELETED : Cause.RESTORED).byRemovalOf(old));
         return now;
     }
 
@@ -274,7 +274,7 @@ final class CurrentEntries {
         count(volume, key, -1, -old.getSize());
     }
 
-    /** Permanently deletes a noncurrent version or delete marker. Call {@link #promote} if the key has no current entry. */
+    /** Permanently deletes a noncurrent version or delete marker. */
     void removeNoncurrent(VolumeState volume, byte[] key, Entry entry) {
         noncurrent.remove(volume, key, entry);
         if (volume.isRead(entry.getVersion(), context.version, context.leaseMs)) {
@@ -286,13 +286,23 @@ final class CurrentEntries {
     }
 
     /**
-     * Makes the newest noncurrent version the current entry, unless it is a delete marker. The key must have no current entry.
+     * Permanently deletes a noncurrent version or delete marker that a client names. If the key has no current entry, the newest
+     * noncurrent version becomes it, unless that is a delete marker.
      *
+     * @param current the current entry, or null
      * @return the current entry after that, or null
      */
-    Entry promote(VolumeState volume, byte[] key) {
-        Entry now = promoteNewest(volume, key, null);
-        publish(volume, key, null, now, Cause.RESTORED);
+    Entry deleteNoncurrent(VolumeState volume, byte[] key, Entry current, Entry doomed) {
+        removeNoncurrent(volume, key, doomed);
+        Entry now = current;
+        if (current == null) {
+            now = promoteNewest(volume, key, null);
+            publish(volume, key, null, now, Cause.RESTORED.byRemovalOf(doomed));
+        }
+        boolean isPublished = current == null && now != null;
+        if (!isPublished && !Keys.isHidden(key) && context.format() >= ChangeFeedWriter.REMOVED_VERSIONS_FORMAT) {
+            changeFeed.record(volume, key, null, null, Cause.VERSION_REMOVED.byRemovalOf(doomed));
+        }
         return now;
     }
 

@@ -43,14 +43,11 @@ final class VersionOperations {
             return EntryChange.getDefaultInstance();
         }
         ObjectLocks.checkRemovable(delete.getKey(), doomed, context.timeMs, delete.getBypassGovernance());
-        Entry now = current;
+        Entry now;
         if (current != null && doomed.getVersion() == current.getVersion()) {
             now = entries.removeCurrent(volume, key, current);
         } else {
-            entries.removeNoncurrent(volume, key, doomed);
-            if (current == null) {
-                now = entries.promote(volume, key);
-            }
+            now = entries.deleteNoncurrent(volume, key, current, doomed);
         }
         EntryChange.Builder change = EntryChange.newBuilder()
                 .setReplaced(true)

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.BeforeAll;
@@ -375,10 +376,14 @@ class S3OptionsTest {
     @Test
     void notificationsNameTheOperationOfSelectedKeys() throws Exception {
         List<String> events = new CopyOnWriteArrayList<>();
+        List<String> removed = new CopyOnWriteArrayList<>();
         HttpServer receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         receiver.createContext("/", exchange -> {
             for (JsonNode event :
                     new ObjectMapper().readTree(exchange.getRequestBody()).path("Records")) {
+                if (event.path("eventName").asText().equals("ObjectRemoved:Delete")) {
+                    removed.add(event.at("/s3/object/versionId").asText());
+                }
                 events.add(String.join(
                         " ",
                         event.path("eventSource").asText(),
@@ -394,7 +399,7 @@ class S3OptionsTest {
             QueueConfiguration queue = QueueConfiguration.builder()
                     .id("pictures")
                     .queueArn("arn:aws:sqs:us-east-1:000000000000:thumbs")
-                    .events(Event.S3_OBJECT_CREATED, Event.S3_OBJECT_REMOVED_DELETE_MARKER_CREATED)
+                    .events(Event.S3_OBJECT_CREATED, Event.S3_OBJECT_REMOVED)
                     .filter(f -> f.key(k -> k.filterRules(
                             FilterRule.builder().name("suffix").value(".txt").build())))
                     .build();
@@ -431,6 +436,18 @@ class S3OptionsTest {
                                     "aws:s3 ObjectCreated:Post pictures in/a.txt",
                                     "aws:s3 ObjectCreated:Copy pictures in/c.txt",
                                     "aws:s3 ObjectRemoved:DeleteMarkerCreated pictures in/c.txt"));
+
+            List<String> versions = new ArrayList<>();
+            for (String method : List.of("PUT", "PUT", "PUT", "DELETE")) {
+                versions.add(http.send(method, "/options/in/v.txt", method.equals("PUT") ? "x" : "").header("x-amz-version-id"));
+            }
+            // A noncurrent version, the delete marker, the newest version, and the last one.
+            List<String> order = Stream.of(0, 3, 2, 1).map(versions::get).toList();
+            for (String version : order) {
+                http.send("DELETE", "/options/in/v.txt?versionId=" + version, "");
+            }
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(() -> assertThat(removed.stream().distinct()).containsExactlyElementsOf(order));
         } finally {
             s3.putBucketNotificationConfiguration(b -> b.bucket(BUCKET).notificationConfiguration(c -> {}));
             receiver.stop(0);

@@ -36,7 +36,9 @@ public record EventRecords(String region) implements NotificationEvents {
             if (selecting.isEmpty() || change.getKind() == ChangeKind.CHANGE_KIND_AMENDED) {
                 continue;
             }
-            boolean removed = S3EventJson.isRemoval(change) || change.getKind() == ChangeKind.CHANGE_KIND_RESTORED;
+            boolean removed = S3EventJson.isRemoval(change)
+                    || change.getKind() == ChangeKind.CHANGE_KIND_RESTORED
+                    || change.hasRemovedVersion();
             Optional<StoredObject> stored =
                     removed ? Optional.empty() : written.apply(change).map(StoredObject::new);
             String event = removed
@@ -45,11 +47,15 @@ public record EventRecords(String region) implements NotificationEvents {
             Map<String, Object> object = S3EventJson.object(change);
             object.put("key", URLEncoder.encode(key, StandardCharsets.UTF_8).replace("%2F", "/"));
             object.keySet().removeAll(removed ? List.of("size", "eTag", "versionId") : List.of("versionId"));
-            stored.ifPresent(present -> {
-                object.put("size", present.size());
-                object.put("eTag", present.etag());
-            });
-            if (change.getDeleteMarker()
+            if (!removed) {
+                StoredObject created = stored.orElseGet(() -> describedBy(change));
+                object.put("size", created.size());
+                object.put("eTag", created.etag());
+            }
+            if (change.hasRemovedVersion()) {
+                long version = change.getRemovedVersion();
+                object.put("versionId", version == 0 ? ObjectKeys.NULL_VERSION : Long.toUnsignedString(version));
+            } else if (change.getDeleteMarker()
                     || stored.filter(present -> present.entry().getVersioned()).isPresent()) {
                 object.put("versionId", Long.toUnsignedString(change.getVersion()));
             }
@@ -68,6 +74,15 @@ public record EventRecords(String region) implements NotificationEvents {
             }
         }
         return Map.of("Records", records);
+    }
+
+    /** Stands in for a version that is gone, because parsers demand an ETag of every creation. */
+    private static StoredObject describedBy(Change change) {
+        return new StoredObject(Entry.newBuilder()
+                .setVersion(change.getVersion())
+                .setSize(change.getSize())
+                .addAllDigests(change.getDigestsList())
+                .build());
     }
 
     private static String creation(Change change, Optional<StoredObject> stored) {
