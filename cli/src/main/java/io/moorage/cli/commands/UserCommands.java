@@ -39,7 +39,7 @@ public final class UserCommands extends CliCommand.Group {
             description =
                     "Creates a user, and prints the access key and the secret key. The secret is shown only once.")
     static final class Create extends CliCommand {
-        private static final Pattern GRANT = Pattern.compile("([^:/]+)(?:/([^:]*))?:(ReadOnly|ReadWrite|Admin|Owner)");
+        private static final Pattern GRANT = Pattern.compile("([^:/]+)(?:/(.*))?:(ReadOnly|ReadWrite|Admin|Owner)");
 
         @Parameters(paramLabel = "NAME", description = "lower-case letters, digits and '-'")
         private String name;
@@ -61,7 +61,7 @@ public final class UserCommands extends CliCommand.Group {
                 names = "--import-key",
                 paramLabel = "FILE",
                 description =
-                        "use an existing access key, from the profile [default] of a credentials file in the format of AWS")
+                        "use an existing access key, from a credentials file of AWS (its profile [default], or its only one) or the output of this command")
         private Path importKey;
 
         @Mixin

@@ -1,13 +1,20 @@
 package io.moorage.cli.rest;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.cli.Failure;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.protocol.config.UserText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * An access key and its secret, as in the profile "default" of an AWS shared credentials file, which S3 clients read
@@ -17,35 +24,89 @@ public record AccessKey(String id, String secret) {
     private static final String PROFILE = "[default]";
     private static final String ID = "aws_access_key_id";
     private static final String SECRET = "aws_secret_access_key";
+    private static final String NO_PROFILE = "the lines without a profile";
+    private static final Pattern SETTING = Pattern.compile(
+            "(?:export\\s+|set\\s+|\\$env:)?(" + ID + "|" + SECRET + ")\\s*=\\s*(.*)", Pattern.CASE_INSENSITIVE);
+    private static final Map<String, String> JSON_FIELDS = Map.of(
+            "accessKeyId",
+            ID,
+            "AccessKeyId",
+            ID,
+            "accessKey",
+            ID,
+            "secretAccessKey",
+            SECRET,
+            "SecretAccessKey",
+            SECRET,
+            "secretKey",
+            SECRET);
 
-    /** @throws Failure if the file lacks one of the two */
+    /**
+     * Reads the profile "default" of a file, or else its only key. That may also be written as variables of a shell, or as JSON: the two
+     * forms that {@code moorage user create} prints.
+     *
+     * @throws Failure if the file has no whole key, or several and none of them is the default
+     */
     public static AccessKey read(Path file) throws IOException {
-        Map<String, String> profile = new HashMap<>();
-        String section = "";
-        for (String line :
-                UserText.decodeLeniently(UserText.readBytes(file)).lines().toList()) {
-            String text = line.replace('\u00a0', ' ').strip();
-            int equals = text.indexOf('=');
-            if (text.startsWith("[")) {
-                section = text.replaceAll("[#;].*|\\s", "");
-            } else if (section.equals(PROFILE) && equals > 0 && !text.startsWith("#")) {
-                String name = text.substring(0, equals).strip().toLowerCase(Locale.ROOT);
+        String text = UserText.decodeLeniently(UserText.readBytes(file)).replace('\u00a0', ' ');
+        Map<String, Map<String, String>> profiles =
+                text.strip().startsWith("{") ? readJson(file, text) : readProfiles(file, text);
+        if (profiles.size() > 1 && !profiles.containsKey(PROFILE)) {
+            throw Failure.usage(file + " has keys in " + String.join(" and ", profiles.keySet())
+                    + "; keep one, or name it " + PROFILE);
+        }
+        Map<String, String> profile = profiles.getOrDefault(
+                PROFILE, profiles.values().stream().findFirst().orElse(Map.of()));
+        if (!profile.containsKey(ID) || !profile.containsKey(SECRET)) {
+            throw Failure.usage(
+                    file + " lacks " + ID + " or " + SECRET
+                            + "; add them as lines NAME = VALUE, or name another file with MOORAGE_CREDENTIALS or --import-key");
+        }
+        return new AccessKey(profile.get(ID), profile.get(SECRET));
+    }
+
+    /** Returns the id and the secret of each profile that has one of them. */
+    private static Map<String, Map<String, String>> readProfiles(Path file, String text) {
+        Map<String, Map<String, String>> profiles = new LinkedHashMap<>();
+        String section = NO_PROFILE;
+        for (String line : text.lines().map(String::strip).toList()) {
+            Matcher setting = SETTING.matcher(line);
+            if (line.startsWith("[")) {
+                section = line.replaceFirst("^\\[\\s*profile\\s", "[").replaceAll("[#;].*|\\s", "");
+            } else if (setting.matches()) {
+                String name = setting.group(1).toLowerCase(Locale.ROOT);
                 // A key has no blanks and no quotes, so these are a comment and the habits of a shell.
-                String value = text.substring(equals + 1)
-                        .strip()
-                        .replaceFirst("\\s+[#;].*", "")
-                        .replaceFirst("^([\"'])(.*)\\1$", "$2");
-                String earlier = profile.put(name, value);
-                if (earlier != null && !earlier.equals(value) && (name.equals(ID) || name.equals(SECRET))) {
-                    throw Failure.usage(file + " has two values of " + name + " in " + PROFILE + "; keep one");
+                String value = setting.group(2).replaceFirst("\\s+[#;].*", "").replaceFirst("^([\"'])(.*)\\1;?$", "$2");
+                String earlier = profiles.computeIfAbsent(section, key -> new HashMap<>())
+                        .put(name, value);
+                if (earlier != null && !earlier.equals(value)) {
+                    throw Failure.usage(file + " has two values of " + name + " in " + section + "; keep one");
                 }
             }
         }
-        if (!profile.containsKey(ID) || !profile.containsKey(SECRET)) {
-            throw Failure.usage(file + " lacks " + ID + " or " + SECRET + " below the line " + PROFILE
-                    + "; add them, or name another file with MOORAGE_CREDENTIALS or --import-key");
+        return profiles;
+    }
+
+    /** Also reads what {@code aws iam create-access-key} prints, and the file that MinIO's console saves. */
+    private static Map<String, Map<String, String>> readJson(Path file, String text) {
+        JsonNode json;
+        try {
+            json = new ObjectMapper()
+                    .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                    .readTree(text);
+        } catch (JsonProcessingException e) {
+            // The parser's message may quote the secret.
+            throw Failure.usage(file + " begins with '{', but is not one JSON object; correct it");
         }
-        return new AccessKey(profile.get(ID), profile.get(SECRET));
+        Map<String, String> profile = new HashMap<>();
+        JSON_FIELDS.forEach((field, name) -> json.findValues(field).stream()
+                .filter(JsonNode::isTextual)
+                .forEach(value -> {
+                    if (!profile.computeIfAbsent(name, key -> value.asText()).equals(value.asText())) {
+                        throw Failure.usage(file + " has several access keys; keep one");
+                    }
+                }));
+        return Map.of(PROFILE, profile);
     }
 
     public void write(Path file) throws IOException {

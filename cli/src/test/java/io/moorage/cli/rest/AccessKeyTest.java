@@ -33,4 +33,27 @@ class AccessKeyTest {
                 "[default]\naws_access_key_id = a\n[default]\naws_access_key_id = b\n");
         assertThatThrownBy(() -> AccessKey.read(file)).hasMessageContaining("two values of aws_access_key_id");
     }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "[minio]\naws_access_key_id = id\naws_secret_access_key = a/b=\n",
+                "[default]\nregion = x\n[profile old]\naws_access_key_id = id\naws_secret_access_key = a/b=\n",
+                "[x]\naws_access_key_id = x\n[default]\naws_access_key_id = id\naws_secret_access_key = a/b=\n",
+                "AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=a/b=\n",
+                "export AWS_ACCESS_KEY_ID='id'\n$Env:AWS_SECRET_ACCESS_KEY=\"a/b=\"",
+                "{\"name\": \"app\", \"accessKeyId\": \"id\", \"secretAccessKey\": \"a/b=\"}",
+                "{\"AccessKey\": {\"AccessKeyId\": \"id\", \"SecretAccessKey\": \"a/b=\"}}"
+            })
+    void readsTheDefaultOrTheOnlyKey(String text) throws IOException {
+        assertThat(AccessKey.read(Files.writeString(directory.resolve("credentials"), text)))
+                .isEqualTo(new AccessKey("id", "a/b="));
+    }
+
+    @Test
+    void doesNotChooseAmongNamedProfiles() throws IOException {
+        Path file = Files.writeString(
+                directory.resolve("credentials"), "[a]\naws_access_key_id = a\n[b]\naws_secret_access_key = b\n");
+        assertThatThrownBy(() -> AccessKey.read(file)).hasMessageContaining("keys in [a] and [b]");
+    }
 }
