@@ -99,13 +99,15 @@ public final class Authenticator {
             throw tooManyFailures();
         }
         byte[] secret = sentSecret.getBytes(StandardCharsets.UTF_8);
-        Optional<AccessKey> key = findActive(id)
-                .filter(found -> MessageDigest.isEqual(found.secret().getBytes(StandardCharsets.UTF_8), secret));
-        if (key.isEmpty()) {
+        // Ids are no secret: S3 answers InvalidAccessKeyId for them too.
+        AccessKey key = findActive(id)
+                .orElseThrow(() -> unauthenticated(
+                        "the access key is unknown: it is mistyped, deleted or replaced, or its user is suspended"));
+        if (!MessageDigest.isEqual(key.secret().getBytes(StandardCharsets.UTF_8), secret)) {
             failures.add(address, id);
-            throw unauthenticated("the access key or its secret is wrong, or the user is suspended");
+            throw unauthenticated("the access key's secret is wrong");
         }
-        return key.get();
+        return key;
     }
 
     /** Finds an access key, unless its user is suspended. */

@@ -62,7 +62,7 @@ class ConsoleJourneys {
             tab.page.navigate(link);
             tab.shows(".error", "was used already")
                     .signIn("MOORUNKNOWN", "wrong")
-                    .shows("form:last-of-type", "secret is wrong")
+                    .shows("form:last-of-type", "access key is unknown")
                     .check("sign-in");
             assertThat(tab.page.url()).doesNotContain("#");
         }

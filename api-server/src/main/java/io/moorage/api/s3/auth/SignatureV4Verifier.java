@@ -172,7 +172,8 @@ public final class SignatureV4Verifier {
         try {
             return verification.get();
         } catch (S3Exception e) {
-            if (e.code() == S3ErrorCode.INVALID_ACCESS_KEY_ID || e.code() == S3ErrorCode.SIGNATURE_DOES_NOT_MATCH) {
+            // An unknown key has no secret to guess, and its clients must keep learning the real cause.
+            if (e.code() == S3ErrorCode.SIGNATURE_DOES_NOT_MATCH) {
                 failures.add(client.address(), accessKeyId);
             }
             throw e;
