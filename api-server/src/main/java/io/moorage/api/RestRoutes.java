@@ -67,7 +67,11 @@ final class RestRoutes {
         AuthorizedVolumes volumes = new AuthorizedVolumes(access);
         List<Route> routes = new ArrayList<>();
         routes.addAll(administration(
-                server, access.plane(), policies, new VolumesApi(volumes, policies), new UsersApi(users, policies)));
+                server,
+                access.plane(),
+                new HealthApi(access.plane(), policies, users),
+                new VolumesApi(volumes, policies),
+                new UsersApi(users, policies)));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
         routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
         routes.addAll(resources(resources));
@@ -81,8 +85,7 @@ final class RestRoutes {
     }
 
     private static List<Route> administration(
-            ServerApi server, ControlPlane plane, Policies policies, VolumesApi volumes, UsersApi users) {
-        HealthApi health = new HealthApi(plane, policies);
+            ServerApi server, ControlPlane plane, HealthApi health, VolumesApi volumes, UsersApi users) {
         NodesApi nodes = new NodesApi(plane);
         GroupsApi groups = new GroupsApi(plane);
         return List.of(

@@ -13,6 +13,8 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.moorage.api.ApiServer;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.rest.RestFrontEnd.Route;
+import io.moorage.api.users.Users.AccessGrant;
+import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.testkit.DocumentedMetrics;
 import java.io.IOException;
 import java.io.InputStream;
@@ -444,5 +446,31 @@ class RestTest {
             line.append((char) c);
         }
         return line.length() < 12 ? -1 : Integer.parseInt(line.substring(9, 12));
+    }
+
+    @Test
+    void rulesThatMatchNothingAreRefusedOrReported() throws Exception {
+        String user =
+                "{\"name\":\"idle\",\"grants\":[{\"volume\":\"v\",\"prefix\":\"/2026/\",\"access\":\"ReadOnly\"}]}";
+        HttpResponse<byte[]> refused = rest.send("POST", "/storage/users", user);
+        assertProblem(refused, 400, "invalid-argument");
+        assertThat(text(refused)).contains("write '2026/'");
+        cluster.users.create(
+                "idle", ClusterRole.NONE, List.of(new AccessGrant("v", "/2026/", AccessGrant.Access.READ_ONLY)));
+        assertThat(json(rest.send("GET", "/storage/health", null))
+                        .path("ruleWarnings")
+                        .toString())
+                .contains("user idle: prefix '/2026/'");
+        cluster.users.delete("idle");
+    }
+
+    @Test
+    void anUnknownKeyIsNeverCalledAWrongSecret() throws Exception {
+        RestClient deleted = new RestClient(
+                cluster.url(),
+                "Basic " + Base64.getEncoder().encodeToString("GONE:secret".getBytes(StandardCharsets.UTF_8)));
+        for (int i = 0; i < 12; i++) {
+            assertThat(text(deleted.send("GET", "/storage/volumes", null))).contains("unknown", "deleted");
+        }
     }
 }

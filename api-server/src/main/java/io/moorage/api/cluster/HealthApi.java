@@ -6,6 +6,7 @@ import io.moorage.admin.control.ControlPlane.ManagedNode;
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Policies;
+import io.moorage.api.users.Users;
 import io.moorage.client.MoorageException;
 import java.io.IOException;
 import java.time.Duration;
@@ -27,13 +28,15 @@ public final class HealthApi {
 
     private final ControlPlane plane;
     private final Policies policies;
+    private final RuleWarnings rules;
     private final ReentrantLock probing = new ReentrantLock();
     private volatile Probe last;
 
     /** @param failure null if the cluster has answered */
     private record Probe(long nanos, String failure) {}
 
-    public HealthApi(ControlPlane plane, Policies policies) {
+    public HealthApi(ControlPlane plane, Policies policies, Users users) {
+        this.rules = new RuleWarnings(users, policies);
         this.policies = policies;
         this.plane = plane;
     }
@@ -109,6 +112,12 @@ public final class HealthApi {
         json.put("rebalancing", plane.rebalancing());
         json.put("spaceWarning", plane.spaceWarning());
         json.put("publicVolumes", publicVolumes(volumes));
+        // They quote grants and policies, which only administrators may read.
+        boolean showsRules = !unavailable && exchange.authorizer().principal().clusterRole() == Users.ClusterRole.ADMIN;
+        List<String> names = volumes.stream()
+                .map(volume -> volume.volume().getSpec().getName())
+                .toList();
+        json.put("ruleWarnings", showsRules ? rules.list(names) : List.of());
         json.put("volumes", volumes.stream().map(VolumesApi::json).toList());
         json.put("nodes", nodes.stream().map(NodesApi::json).toList());
         exchange.json(200, json);

@@ -14,6 +14,7 @@ import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.users.Users.User;
+import io.moorage.protocol.KeyPrefixes;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -218,7 +219,11 @@ public final class UsersApi {
             throw Problem.invalid("prefix '" + body.prefix()
                     + "' must be left out with the access Owner, which is about whole volumes");
         }
-        return new AccessGrant(body.volume(), body.prefix(), access);
+        AccessGrant grant = new AccessGrant(body.volume(), body.prefix(), access);
+        KeyPrefixes.findMistakeInGrant(grant.prefix()).ifPresent(mistake -> {
+            throw Problem.invalid("prefix '" + grant.prefix() + "' of a grant " + mistake);
+        });
+        return grant;
     }
 
     private static Map<String, Object> json(User user) {

@@ -12,6 +12,7 @@ import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.kv.Position;
+import io.moorage.protocol.KeyPrefixes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -54,6 +55,9 @@ public final class WebhooksApi {
         if (!format.equals(Webhook.CHANGES) && !format.equals(Webhook.S3)) {
             throw Problem.invalid("format '" + format + "' must be changes or s3");
         }
+        KeyPrefixes.findMistake(keys).ifPresent(mistake -> {
+            throw Problem.invalid("prefix '" + keys + "' " + mistake);
+        });
         checkSecret(body.secret());
         Optional<Position> start = ChangeJson.since(
                 body.since() == null ? "now" : body.since(), volumes.volumes().keys(volume.name()));

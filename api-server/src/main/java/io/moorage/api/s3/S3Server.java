@@ -79,7 +79,7 @@ public final class S3Server implements AutoCloseable {
                 registry,
                 policies,
                 new Websites(registry, authorization, policies, new ObjectReads(encryption)),
-                new HealthApi(plane, policies),
+                new HealthApi(plane, policies, users),
                 sts,
                 config,
                 metrics,

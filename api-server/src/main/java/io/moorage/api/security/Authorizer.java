@@ -119,6 +119,11 @@ public final class Authorizer {
             return Optional.empty();
         }
 
+        /** Describes the rules in a volume's settings that match nothing. */
+        default List<String> warnings(String volume, List<String> users) {
+            return List.of();
+        }
+
         /** Says what opens a volume to everybody; "" if nothing does. */
         default String publicAccess(String volume) {
             return "";

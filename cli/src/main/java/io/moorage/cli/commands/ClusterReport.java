@@ -37,6 +37,7 @@ import java.util.stream.Stream;
  * @param status Ready, Degraded, Unavailable or Stopped
  * @param reason why the status is not Ready, or ""
  * @param publicVolumes what makes each public volume so, by its name
+ * @param ruleWarnings grants and rules that match nothing
  * @param apiServers empty for a remote cluster
  * @param supervisor null for a remote cluster
  * @param volumes as the API describes them
@@ -49,6 +50,7 @@ record ClusterReport(
         String rebalancing,
         String spaceWarning,
         Map<String, String> publicVolumes,
+        List<String> ruleWarnings,
         List<ProcessReport> nodes,
         List<ProcessReport> apiServers,
         ProcessReport supervisor,
@@ -168,6 +170,7 @@ record ClusterReport(
                 health.path("rebalancing").asText(),
                 health.path("spaceWarning").asText(),
                 publicVolumes(health),
+                list(health.path("ruleWarnings")).stream().map(JsonNode::asText).toList(),
                 nodes,
                 apiServers(cluster),
                 process(cluster, cluster.supervisor(), MissingNode.getInstance()),
@@ -193,6 +196,7 @@ record ClusterReport(
                 health.path("rebalancing").asText(),
                 health.path("spaceWarning").asText(),
                 publicVolumes(health),
+                list(health.path("ruleWarnings")).stream().map(JsonNode::asText).toList(),
                 nodes,
                 List.of(),
                 null,
@@ -311,6 +315,7 @@ record ClusterReport(
         json.put("rebalancing", rebalancing);
         json.put("spaceWarning", spaceWarning);
         json.put("publicVolumes", publicVolumes);
+        json.put("ruleWarnings", ruleWarnings);
         json.put("nodes", nodes.stream().map(ProcessReport::json).toList());
         json.put("apiServer", apiServers.isEmpty() ? null : apiServers.get(0).json());
         json.put("apiServers", apiServers.stream().map(ProcessReport::json).toList());

@@ -125,6 +125,7 @@ public final class StatusCommand extends CliCommand {
             session.print("Rebalancing: " + report.rebalancing());
         }
         report.publicVolumes().forEach((volume, why) -> session.print("Public: " + volume + ", " + why));
+        report.ruleWarnings().forEach(warning -> session.print("Check " + warning));
         jobProblems.forEach(problem -> session.print("Jobs: " + problem));
         session.print("");
         session.print(nodes(report));

@@ -31,6 +31,7 @@ import io.moorage.operator.common.ReferenceWatch;
 import io.moorage.operator.common.RetryDelays;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.user.KeySecret.AccessKeyPair;
+import io.moorage.protocol.KeyPrefixes;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -140,9 +141,19 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                             .withForce(true)
                             .build());
         }
+        warnOfIdleGrants(user);
         UpdateControl<StorageUser> control = write(user, status(user, keys));
         keys.formerUntil().ifPresent(until -> control.rescheduleAfter(RetryDelays.timer(clock.instant(), until)));
         return control;
+    }
+
+    private void warnOfIdleGrants(StorageUser user) {
+        for (StorageUser.Grant grant : user.getSpec().grants()) {
+            Optional.ofNullable(grant.prefix())
+                    .flatMap(KeyPrefixes::findMistakeInGrant)
+                    .ifPresent(mistake -> events.warning(
+                            user, "GrantMatchesNothing", "spec.grants: prefix '" + grant.prefix() + "' " + mistake));
+        }
     }
 
     private static String trusted(ConfigMap authority) {

@@ -1,12 +1,18 @@
 package io.moorage.api.s3.auth;
 
+import io.moorage.api.s3.auth.PolicyReview.Finding;
 import io.moorage.api.s3.http.Owner;
+import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Target;
 import io.moorage.api.security.Principal;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A bucket policy. Unknown condition keys, principals and variables are refused when a policy is put, so that
@@ -50,9 +56,12 @@ public final class BucketPolicy {
         static final Principals ALL = new Principals(false, true, false, List.of());
 
         private boolean has(Principal principal, boolean allows) {
-            boolean isNamed = principal.users().stream()
-                    .anyMatch(user ->
-                            users.contains(user.name()) || !users.isEmpty() && users.contains(Owner.idOf(user.name())));
+            // A stored policy may spell a name with capitals. That denies to the user who is meant, and allows nothing.
+            BiPredicate<String, String> isSame = allows || isNegated ? String::equals : String::equalsIgnoreCase;
+            boolean isNamed = !users.isEmpty()
+                    && principal.users().stream()
+                            .flatMap(user -> Stream.of(user.name(), Owner.idOf(user.name())))
+                            .anyMatch(own -> users.stream().anyMatch(named -> isSame.test(named, own)));
             return isNegated
                     ? !everyone && !isNamed
                     : everyone || isNamed || account && !allows && !principal.isAnonymous();
@@ -114,6 +123,31 @@ public final class BucketPolicy {
      */
     public static BucketPolicy parse(String json, String bucket) {
         return new PolicyParser(bucket).parse(json);
+    }
+
+    /** Checks a new policy. @throws S3Exception MalformedPolicy if a statement or one of its principals can never match */
+    public void checkCanMatch() {
+        checkCanMatch(statement -> true);
+    }
+
+    void checkCanMatch(Predicate<Statement> isChecked) {
+        review(isChecked, user -> true).filter(Finding::isFatal).findFirst().ifPresent(finding -> {
+            throw new S3Exception(S3ErrorCode.MALFORMED_POLICY, "Policy cannot match in " + finding.message());
+        });
+    }
+
+    /** Describes the parts that match no request. @param isUser whether a user has a name or a canonical id */
+    public List<String> warnings(Predicate<String> isUser) {
+        return review(statement -> true, isUser).map(Finding::message).toList();
+    }
+
+    private Stream<Finding> review(Predicate<Statement> isChecked, Predicate<String> isUser) {
+        return IntStream.range(0, statements.size())
+                .boxed()
+                .filter(index -> isChecked.test(statements.get(index)))
+                .flatMap(index -> PolicyReview.of(statements.get(index), isUser).stream()
+                        .map(found ->
+                                new Finding("statement " + (index + 1) + ": " + found.message(), found.isFatal())));
     }
 
     public Decision decide(PolicyRequest request) {

@@ -72,6 +72,10 @@ record PolicyCondition(Operator operator, Quantifier quantifier, boolean ifExist
             this.matches = matches;
         }
 
+        boolean isNegated() {
+            return negated;
+        }
+
         /** The name in policies, such as StringEquals. */
         String title() {
             StringBuilder title = new StringBuilder();

@@ -39,7 +39,9 @@ public final class SessionPolicy implements Policies {
      * @throws S3Exception MalformedPolicy, EntityTooLarge
      */
     public static String compact(String json) {
-        PolicyParser.forSessions().parse(json);
+        // AWS accepts an Allow without effect in a session policy, and tools generate them. It only leaves fewer
+        // rights.
+        PolicyParser.forSessions().parse(json).checkCanMatch(statement -> !statement.allows());
         String compact = PolicyParser.read(json).toString();
         int bytes = compact.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > MAX_BYTES) {

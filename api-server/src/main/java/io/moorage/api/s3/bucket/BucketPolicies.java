@@ -164,6 +164,13 @@ public final class BucketPolicies implements Policies {
     }
 
     @Override
+    public List<String> warnings(String volume, List<String> users) {
+        return registry.find(volume)
+                .map(bucket -> IdleRules.of(bucket.name(), bucket.spec(), users))
+                .orElse(List.of());
+    }
+
+    @Override
     public String publicAccess(String volume) {
         return registry.find(volume)
                 .map(bucket -> {

@@ -312,6 +312,7 @@ public final class BucketSettings {
             throw new S3Exception(S3ErrorCode.MALFORMED_POLICY, e.getMessage());
         }
         BucketPolicy policy = BucketPolicy.parse(json, bucket.name());
+        policy.checkCanMatch();
         if (policy.isPublic() && bucket.blocks(PublicAccessBlock::blockPublicPolicy)) {
             throw new S3Exception(
                     S3ErrorCode.ACCESS_DENIED,

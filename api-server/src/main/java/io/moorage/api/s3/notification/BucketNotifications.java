@@ -12,6 +12,7 @@ import io.moorage.api.s3.http.XmlWriter;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.users.Users.User;
+import io.moorage.protocol.KeyPrefixes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -129,6 +130,7 @@ public final class BucketNotifications {
                     "Event",
                     String.join(",", events));
         }
+        checkFilter(values.getOrDefault("prefix", ""), values.getOrDefault("suffix", ""));
         String id = values.getOrDefault("Id", "");
         return new NotificationRule(
                 id.isEmpty() ? defaultId : id,
@@ -137,6 +139,19 @@ public final class BucketNotifications {
                 events,
                 values.getOrDefault("prefix", ""),
                 values.getOrDefault("suffix", ""));
+    }
+
+    /** Keys that really have the refused characters can be selected with percent-encoded values. */
+    private static void checkFilter(String prefix, String suffix) {
+        KeyPrefixes.findMistake(prefix).ifPresent(mistake -> {
+            throw S3Exception.invalidArgument("The prefix '" + prefix + "' " + mistake, "Value", prefix);
+        });
+        if (suffix.contains("*")) {
+            throw S3Exception.invalidArgument(
+                    "The suffix '" + suffix + "' has a '*' that is no wildcard there; write only the end of the keys",
+                    "Value",
+                    suffix);
+        }
     }
 
     private static void readFilter(XmlReader xml, Map<String, String> values) {

@@ -102,4 +102,13 @@ class PolicyLanguageTest {
                         .allows(Permission.READ, Scope.key("b", "table/a")))
                 .isFalse();
     }
+
+    @Test
+    void aStoredNameWithCapitalsDeniesAndDoesNotAllow() {
+        String statement = "'Principal': {'AWS': 'Ann'}, 'Action': '*', 'Resource': 'arn:aws:s3:::b/*'";
+        assertThat(denies(statement)).isTrue();
+        assertThat(BucketPolicy.parse(("{'Statement': {'Effect': 'Allow', " + statement + "}}").replace('\'', '"'), "b")
+                        .decide(PolicyRequest.of(ANN, CONDITIONS, "s3:PutObject", Scope.key("b", "ann/k"))))
+                .isEqualTo(BucketPolicy.Decision.NONE);
+    }
 }
