@@ -65,6 +65,17 @@ wait_for 60 "the object is public" answers site/page 200
 if s3 photos/bulk/large --head >/dev/null 2>&1; then die "the grant Owner reads the bucket of another user"; fi
 equal "MinIO's probe" "$(anonymous minio/health/ready --output /dev/null --write-out '%{http_code}')" 200
 
+step "virtual-host addressing is refused until its domain is set, and then has a certificate"
+hosted() { # KEY CURL-OPTIONS...
+  k exec client -- curl --silent --show-error --cacert /credentials/ca.crt --aws-sigv4 aws:amz:us-east-1:s3 --user app:secret-from-minio \
+    --header x-amz-content-sha256:UNSIGNED-PAYLOAD --connect-to ::main-api:9000 "${@:2}" "https://site.s3.example.test:9000/$1"
+}
+equal "an upload to an unknown domain" "$(hosted marker --insecure --request PUT --output /dev/null --write-out '%{http_code}')" 400
+k patch storagecluster main --type merge --patch '{"spec": {"api": {"s3": {"domains": ["s3.example.test"]}}}}' >/dev/null
+is_hosted() { is "$(hosted page)" hello; }
+wait_for "$patience" "the object is read by the bucket's host name" is_hosted
+await_api
+
 step "the operator restores the deleted Secret of the default key"
 key=$(default_key)
 k delete secret main-s3-default-key >/dev/null

@@ -2738,6 +2738,14 @@ spec:
                         default: false
                         description: Turns on all four parts of the public access block for every volume. Defaults to false.
                         type: boolean
+                      domains:
+                        description: "Host names whose subdomains are buckets, such as s3.example.org. At most 16 items."
+                        items:
+                          maxLength: 189
+                          pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                          type: string
+                        maxItems: 16
+                        type: array
                       signatureV2:
                         default: true
                         description: Whether Signature Version 2 is accepted. Defaults to true.
@@ -9162,6 +9170,13 @@ spec:
                       blockPublicAccess:
                         default: false
                         type: boolean
+                      domains:
+                        items:
+                          maxLength: 189
+                          pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+                          type: string
+                        maxItems: 16
+                        type: array
                       signatureV2:
                         default: true
                         type: boolean

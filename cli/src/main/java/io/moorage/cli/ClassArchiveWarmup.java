@@ -3,6 +3,7 @@ package io.moorage.cli;
 import io.moorage.api.ApiServerMain;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
+import io.moorage.cli.cluster.S3Domains;
 import io.moorage.cli.cluster.Supervisor;
 import io.moorage.cli.kubelet.Kubelet;
 import io.moorage.cli.process.ManagedProcess;
@@ -76,7 +77,7 @@ final class ClassArchiveWarmup {
                 () -> new Kubelet.ProcessSettings(
                         HEAP_MIB, cluster.file().tls(), cluster.file().host()));
         LocalClusterClient client = new LocalClusterClient(cluster);
-        client.createStorageCluster(NODES);
+        client.createStorageCluster(NODES, S3Domains.of(List.of()));
         for (ManagedProcess node : cluster.nodes()) {
             start(StorageNodeMain::main, cluster.configFile(node));
         }

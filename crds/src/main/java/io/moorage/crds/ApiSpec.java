@@ -182,11 +182,15 @@ public record ApiSpec(
 
             @JsonPropertyDescription("Turns on all four parts of the public access block for every volume.")
             @Default("false")
-            Boolean blockPublicAccess) {
+            Boolean blockPublicAccess,
+
+            @JsonPropertyDescription("Host names whose subdomains are buckets, such as s3.example.org.") @Size(max = 16)
+            List<@Pattern(ValidationRules.DNS_SUBDOMAIN) @Size(max = 189) String> domains) {
         public ApiS3 {
             signatureV2 = signatureV2 == null ? true : signatureV2;
             strictBuckets = strictBuckets == null ? false : strictBuckets;
             blockPublicAccess = blockPublicAccess == null ? false : blockPublicAccess;
+            domains = domains == null ? List.of() : List.copyOf(domains);
         }
     }
 

@@ -152,8 +152,17 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
                 ? signatures.verify(head, S3Target.bucketInHost(head.host(), domains), http.client())
                 : new Authentication(ofConsole.orElse(Principal.ANONYMOUS), Payload.UNSIGNED);
         S3Exchange exchange = new S3Exchange(http, options, target, authentication, policies);
+        if (ofConsole.isEmpty()) {
+            UnknownDomains.check(head, target, domains, name -> isKnownBucket(http, name));
+        }
         exchange.refuseKeysInClear();
         routes.dispatch(route, exchange);
+    }
+
+    private boolean isKnownBucket(HttpExchange http, String name) {
+        return !name.isEmpty()
+                && registry.find(name).isPresent()
+                && http.authorizer().sees(name);
     }
 
     @Override

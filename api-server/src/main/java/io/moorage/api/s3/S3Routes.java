@@ -374,6 +374,9 @@ final class S3Routes {
 
     /** Checks the caller and calls the handler. @throws S3Exception NoSuchBucket, AccessDenied, NotImplemented */
     void dispatch(Route route, S3Exchange exchange) throws IOException {
+        if (route.permission() != null && route.permission().action().equals("s3:PutObject")) {
+            S3Target.checkNewKey(exchange.key());
+        }
         Bucket bucket = null;
         if (route.check() == Check.SIGNED_IN) {
             authorization.checkSignedIn(exchange);
@@ -405,7 +408,15 @@ final class S3Routes {
                 bucket.defaultEncryption().responseHeaders(exchange.headers()).forEach(exchange::setHeader);
             }
         }
-        route.handler().handle(exchange, bucket == null ? null : bucket.with(options(exchange)));
+        try {
+            route.handler().handle(exchange, bucket == null ? null : bucket.with(options(exchange)));
+        } catch (S3Exception e) {
+            if (e.code() == S3ErrorCode.NO_SUCH_KEY && bucket != null && !bucket.isMountable()) {
+                // AWS's answer for a key above its limit. In a mountable volume such a path is an ordinary one.
+                S3Target.checkNewKey(exchange.key());
+            }
+            throw e;
+        }
     }
 
     /** Returns the options that policies must see although they are not in the headers: in the body, or given when an upload began. */

@@ -214,7 +214,7 @@ public final class LocalClusterClient {
         }
     }
 
-    public void createStorageCluster(int nodes) throws IOException {
+    public void createStorageCluster(int nodes, List<String> s3Domains) throws IOException {
         kubernetes(ApiRequest.of("POST", CLUSTERS)
                 .json(Map.of(
                         "apiVersion",
@@ -224,7 +224,31 @@ public final class LocalClusterClient {
                         "metadata",
                         Map.of("name", LocalCluster.NAME),
                         "spec",
-                        Map.of("nodes", nodes, "api", Map.of("replicas", 1)))));
+                        Map.of("nodes", nodes, "api", Map.of("replicas", 1, "s3", Map.of("domains", s3Domains))))));
+    }
+
+    /** Returns spec.api.s3.domains of the StorageCluster. */
+    public List<String> s3Domains() throws IOException {
+        return texts(get(CLUSTER).at("/spec/api/s3/domains"));
+    }
+
+    /** Changes spec.api.s3.domains, and waits until the API server has restarted with them. */
+    public void changeS3Domains(List<String> domains, Duration timeout) throws IOException {
+        kubernetes(ApiRequest.of("PATCH", CLUSTER)
+                .json(Map.of("spec", Map.of("api", Map.of("s3", Map.of("domains", domains)))))
+                .header("Content-Type", "application/merge-patch+json"));
+        await(timeout, SLOW_POLL_INTERVAL_MS, () -> {
+            JsonNode config = api.of(cluster.api())
+                    .send(ApiRequest.of("GET", "/storage/config").maxSilence(PROBE_TIMEOUT));
+            return texts(config.findPath("s3.domains")).equals(domains)
+                    ? problem()
+                    : "the API server has not restarted yet";
+        });
+        awaitApiServer(timeout);
+    }
+
+    private static List<String> texts(JsonNode array) {
+        return array.valueStream().map(JsonNode::asText).toList();
     }
 
     /** Waits until {@link #writeCredentials} has succeeded. */

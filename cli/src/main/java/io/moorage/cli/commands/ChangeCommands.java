@@ -72,7 +72,7 @@ public final class ChangeCommands {
         /** @return the number of removed entries */
         private long remove(ApiClient api, RemotePath path) {
             long removed = path.isDirectory() ? 0 : removeFile(api, path);
-            if (recursive) {
+            if (recursive && path.mayBeDirectory()) {
                 removed += api.delete(ApiRequest.of("DELETE", path.directory().url("recursive=true"))
                                 .maxSilence(MAX_SILENCE))
                         .path("deleted")

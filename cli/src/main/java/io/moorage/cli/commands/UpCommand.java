@@ -9,6 +9,7 @@ import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.ClusterFile;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
+import io.moorage.cli.cluster.S3Domains;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.Reasons;
@@ -82,6 +83,15 @@ public final class UpCommand extends CliCommand {
                             + " this machine can connect)")
     private Boolean tls;
 
+    @Option(
+            names = "--s3-domain",
+            paramLabel = "DOMAIN",
+            split = ",",
+            description =
+                    "also serve each bucket at BUCKET.DOMAIN, as at BUCKET.localhost and BUCKET.s3.localhost; can be"
+                            + " repeated, and replaces those of earlier starts")
+    private List<String> s3Domains = List.of();
+
     @Option(names = "--volume", paramLabel = "NAME", description = "also create this volume if it does not exist")
     private String volume;
 
@@ -97,6 +107,7 @@ public final class UpCommand extends CliCommand {
     @Override
     protected ExitCode run() throws IOException, InterruptedException {
         config = settings();
+        List<String> domains = S3Domains.of(s3Domains);
         if (config.directories().data() != null) {
             session.useDataDirectory(config.directories().data());
         }
@@ -104,7 +115,7 @@ public final class UpCommand extends CliCommand {
         ClusterDirectory.checkUsable(directory);
         LocalCluster cluster;
         try (Closeable lock = ClusterDirectory.lock(directory)) {
-            cluster = createOrStart(directory);
+            cluster = createOrStart(directory, domains);
         }
         printSummary(cluster);
         if (foreground) {
@@ -120,7 +131,7 @@ public final class UpCommand extends CliCommand {
         return file == null ? options : options.or(ClusterConfig.read(file));
     }
 
-    private LocalCluster createOrStart(Path directory) throws IOException {
+    private LocalCluster createOrStart(Path directory, List<String> domains) throws IOException {
         Optional<LocalCluster> existing = LocalCluster.find(directory);
         checkHost(existing.map(LocalCluster::file));
         LocalCluster cluster;
@@ -151,9 +162,15 @@ public final class UpCommand extends CliCommand {
             session.info("The cluster in " + directory + " is running already.");
         } else {
             session.info((existing.isEmpty() ? "Creating a cluster in " : "Starting the cluster in ") + directory);
-            start(cluster, client);
+            start(cluster, client, domains);
         }
         checkNodeCount(cluster, client);
+        if (!s3Domains.isEmpty() && !client.s3Domains().equals(domains)) {
+            new Steps(session)
+                    .run(
+                            "restarting the API server with the domains of S3",
+                            () -> client.changeS3Domains(domains, READY_TIMEOUT));
+        }
         if (volume != null) {
             session.client()
                     .send(ApiRequest.of("POST", "/storage/volumes?wait=30s").json(Map.of("name", volume)));
@@ -208,7 +225,7 @@ public final class UpCommand extends CliCommand {
     }
 
     /** Starts the supervisor, which starts all pods that are not running, and waits until everything is ready. */
-    private void start(LocalCluster cluster, LocalClusterClient client) throws IOException {
+    private void start(LocalCluster cluster, LocalClusterClient client, List<String> domains) throws IOException {
         Steps steps = new Steps(session);
         for (ManagedProcess pod : cluster.pods()) {
             cluster.requestStart(pod);
@@ -222,7 +239,7 @@ public final class UpCommand extends CliCommand {
         Optional<Integer> present = client.nodes();
         int nodeCount = present.orElse(cluster.file().nodes());
         if (present.isEmpty()) {
-            client.createStorageCluster(nodeCount);
+            client.createStorageCluster(nodeCount, domains);
         }
         steps.run("waiting for the access key of the user admin", () -> client.awaitCredentials(READY_TIMEOUT));
         steps.run("waiting for " + describeNodes(nodeCount), () -> client.awaitNodes(nodeCount, READY_TIMEOUT));

@@ -105,7 +105,9 @@ public final class RemoteFiles {
 
     /** Whether there is a directory of that name. It may exist only because there is something in it. */
     public boolean isDirectory(RemotePath path) {
-        return path.isVolume() || !first(path.directory()).path("items").isEmpty();
+        return path.isVolume()
+                || (path.mayBeDirectory()
+                        && !first(path.directory()).path("items").isEmpty());
     }
 
     /** Whether a path names a directory rather than a file. @throws Failure if there is neither */

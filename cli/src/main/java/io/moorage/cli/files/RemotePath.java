@@ -4,6 +4,8 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.PointInTime;
+import io.moorage.protocol.StoreLimits;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -18,6 +20,8 @@ import java.util.regex.Pattern;
 public record RemotePath(String volume, String state, String key) {
     /** VOLUME, and then @STATE, :PATH, both or nothing. */
     private static final Pattern SYNTAX = Pattern.compile("([^:/@]+)(?:@([^:/].*)|(:.*))?", Pattern.DOTALL);
+
+    private static final Pattern DOT_SEGMENT = Pattern.compile("(^|/)\\.\\.?(/|\\z)");
 
     /** Creates a path in the present state. */
     public RemotePath(String volume, String key) {
@@ -85,7 +89,9 @@ public record RemotePath(String volume, String state, String key) {
 
     /** Path and query in the REST API. @param parameters each NAME=VALUE, percent-encoded */
     public String url(String... parameters) {
-        return volumeUrl() + "/files/" + PercentCoding.encodePath(key) + query(parameters);
+        // Servers and proxies resolve dot segments, or refuse them. With encoded slashes the key is one segment.
+        String path = DOT_SEGMENT.matcher(key).find() ? PercentCoding.encode(key) : PercentCoding.encodePath(key);
+        return volumeUrl() + "/files/" + path + query(parameters);
     }
 
     /** Returns a query with the parameter that selects the state, followed by the given ones; "" if there are none. */
@@ -115,6 +121,11 @@ public record RemotePath(String volume, String state, String key) {
     /** Whether the path is written as a directory; one that is not may still name a directory. */
     public boolean isDirectory() {
         return key.isEmpty() || key.endsWith("/");
+    }
+
+    /** Whether the key leaves room for the "/" of a directory. */
+    public boolean mayBeDirectory() {
+        return isDirectory() || key.getBytes(StandardCharsets.UTF_8).length != StoreLimits.MAX_KEY_BYTES;
     }
 
     public boolean isVolume() {

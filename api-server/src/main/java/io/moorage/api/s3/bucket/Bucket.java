@@ -84,6 +84,10 @@ public final class Bucket {
         return volume.name();
     }
 
+    public boolean isMountable() {
+        return Boolean.TRUE.equals(spec().mountable());
+    }
+
     Instant created() {
         return volume.created();
     }

@@ -1,9 +1,11 @@
 package io.moorage.api.s3.bucket;
 
+import com.google.common.base.Utf8;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Target;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.Found;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.Precondition;
@@ -30,6 +32,11 @@ public final class ObjectKeys {
         return key + S3Target.CONTENT_OF_DIRECTORY;
     }
 
+    /** Whether a key ends with "/", and is short enough to have a {@link #fileOf file}. */
+    public static boolean mayHaveFile(String key) {
+        return key.endsWith("/") && Utf8.encodedLength(key) < StoreLimits.MAX_KEY_BYTES;
+    }
+
     /** Returns the key of the object that an entry stands for. */
     public static String shown(String entryKey) {
         return entryKey.endsWith("/" + S3Target.CONTENT_OF_DIRECTORY)
@@ -39,7 +46,7 @@ public final class ObjectKeys {
 
     /** Returns the key of the entry with a version of an object. Reads only for keys that end with "/". */
     public static String entryKey(Bucket bucket, String key, VersionSelector version) {
-        if (!key.endsWith("/")) {
+        if (!mayHaveFile(key)) {
             return key;
         }
         Found file = bucket.store().versions().find(fileOf(key), version, bucket.options());

@@ -112,8 +112,8 @@ public final class S3Exception extends HttpError {
     XmlDocument document(String resource, String requestId, String hostId) {
         return xml -> xml.element("Error", () -> {
             xml.text("Code", code.code());
-            xml.text("Message", getMessage());
-            elements.forEach(xml::text);
+            xml.echo("Message", getMessage());
+            elements.forEach(xml::echo);
             xml.text("Resource", resource);
             xml.text("RequestId", requestId);
             xml.text("HostId", hostId);

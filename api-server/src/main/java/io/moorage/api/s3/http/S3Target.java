@@ -1,8 +1,12 @@
 package io.moorage.api.s3.http;
 
+import io.moorage.protocol.StoreLimits;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Bucket and key that a request addresses.
@@ -11,11 +15,14 @@ import java.util.Locale;
  * @param key empty: the request is about the bucket
  */
 public record S3Target(String bucket, String key) {
-    /** Longest key, in bytes of UTF-8. */
+    /** Longest key of a new object, in bytes of UTF-8. Mounts and the key-value API create longer ones. */
     public static final int MAX_KEY_BYTES = 1024;
 
     /** Follows a key that ends with "/" in the key of the file that holds its content. */
     public static final String CONTENT_OF_DIRECTORY = "\u0001";
+
+    /** The root of a snapshot, which does not count for the length of a key. */
+    private static final Pattern SNAPSHOT_ROOT = Pattern.compile("^\\.snapshot/[^/]{1,512}/");
 
     /** The three kinds of resource that S3 has operations on. */
     public enum Level {
@@ -64,35 +71,58 @@ public record S3Target(String bucket, String key) {
         return key;
     }
 
-    /** @throws S3Exception KeyTooLongError; InvalidArgument for the end that {@link #CONTENT_OF_DIRECTORY} reserves */
+    /**
+     * Checks a key that an entry may have, whichever API created it.
+     *
+     * @throws S3Exception KeyTooLongError; InvalidArgument for the end that {@link #CONTENT_OF_DIRECTORY} reserves
+     */
     public static void checkKeyLength(String key) {
         if (key.endsWith("/" + CONTENT_OF_DIRECTORY)) {
             throw new S3Exception(
                     S3ErrorCode.INVALID_ARGUMENT,
                     "A key cannot end with '/' and U+0001; leave out the last character.");
         }
+        checkLength(SNAPSHOT_ROOT.matcher(key).replaceFirst(""), StoreLimits.MAX_KEY_BYTES);
+    }
+
+    /** Checks the key of an object that S3 is to create. @throws S3Exception KeyTooLongError */
+    public static void checkNewKey(String key) {
+        checkLength(key, MAX_KEY_BYTES);
+    }
+
+    private static void checkLength(String key, int maxBytes) {
         int bytes = key.getBytes(StandardCharsets.UTF_8).length;
-        if (bytes > MAX_KEY_BYTES) {
+        if (bytes > maxBytes) {
             throw new S3Exception(S3ErrorCode.KEY_TOO_LONG)
                     .with("Size", Integer.toString(bytes))
-                    .with("MaxSizeAllowed", Integer.toString(MAX_KEY_BYTES));
+                    .with("MaxSizeAllowed", Integer.toString(maxBytes));
         }
     }
 
-    /** Returns the bucket of a virtual-host-style address; else "". */
+    /** Returns the bucket of a virtual-host-style address; else "". Of nested domains the longest counts, and a domain is no bucket. */
     public static String bucketInHost(String host, List<String> domains) {
+        String name = hostName(host);
+        return domainOf(name, domains)
+                .filter(domain -> name.length() > domain.length())
+                .map(domain -> name.substring(0, name.length() - domain.length() - 1))
+                .orElse("");
+    }
+
+    /** Returns the longest of the domains that a host name is, or is below. */
+    public static Optional<String> domainOf(String name, List<String> domains) {
+        return domains.stream()
+                .filter(domain -> ("." + name).endsWith("." + domain.toLowerCase(Locale.ROOT)))
+                .max(Comparator.comparingInt(String::length));
+    }
+
+    /** Returns a Host header in lower case, without its port and final dot. */
+    public static String hostName(String host) {
         String name = host.toLowerCase(Locale.ROOT);
         int port = name.startsWith("[") ? name.indexOf("]:") + 1 : name.lastIndexOf(':');
         if (port > 0) {
             name = name.substring(0, port);
         }
-        for (String domain : domains) {
-            String suffix = "." + domain.toLowerCase(Locale.ROOT);
-            if (name.length() > suffix.length() && name.endsWith(suffix)) {
-                return name.substring(0, name.length() - suffix.length());
-            }
-        }
-        return "";
+        return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
     }
 
     public Level level() {

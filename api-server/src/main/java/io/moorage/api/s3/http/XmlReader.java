@@ -1,5 +1,6 @@
 package io.moorage.api.s3.http;
 
+import com.google.common.io.CharStreams;
 import io.moorage.api.http.HttpDates;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.PushbackReader;
 import java.io.Reader;
+import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.CodingErrorAction;
@@ -71,6 +73,16 @@ public final class XmlReader {
             return read;
         } catch (UncheckedIOException e) {
             throw e.getCause();
+        } catch (CharacterCodingException e) {
+            throw malformed("it is not UTF-8");
+        }
+    }
+
+    /** As {@link #read}, for a document whose keys may have any character. Pass them to {@link XmlCharacters#unmask}. */
+    public static <T> T readMasked(InputStream body, String root, Function<XmlReader, T> content) throws IOException {
+        try {
+            String document = CharStreams.toString(characters(new BoundedInputStream(body)));
+            return parse(new StringReader(XmlCharacters.mask(document)), root, content);
         } catch (CharacterCodingException e) {
             throw malformed("it is not UTF-8");
         }

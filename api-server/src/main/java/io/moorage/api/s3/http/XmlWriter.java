@@ -92,6 +92,14 @@ public final class XmlWriter {
         });
     }
 
+    /**
+     * Writes an element with a text that the client knows already, or only shows. What XML forbids becomes U+FFFD, because a client that
+     * cannot parse the response would miss the outcome of its request.
+     */
+    public void echo(String name, String text) {
+        text(name, XmlCharacters.replaceForbidden(text));
+    }
+
     /** Writes an element that holds text, if there is a value. */
     public void optional(String name, Optional<?> value) {
         value.ifPresent(present -> text(name, present));
@@ -118,7 +126,7 @@ public final class XmlWriter {
         int plain = 0;
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
-            if (c < ' ' && c != '\t' && c != '\n' || c >= '\uFFFE') {
+            if (c == '\r' || XmlCharacters.isForbidden(c)) {
                 out.writeCharacters(text.substring(plain, i));
                 out.writeEntityRef("#x" + Integer.toHexString(c).toUpperCase(Locale.ROOT));
                 plain = i + 1;

@@ -88,7 +88,7 @@ public final class MultipartUploads {
     static XmlDocument document(String bucket, String key, String uploadId) {
         return xml -> xml.root("InitiateMultipartUploadResult", () -> {
             xml.text("Bucket", bucket);
-            xml.text("Key", key);
+            xml.echo("Key", key);
             xml.text("UploadId", uploadId);
         });
     }

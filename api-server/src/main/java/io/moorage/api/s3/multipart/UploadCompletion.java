@@ -170,7 +170,7 @@ public final class UploadCompletion {
         return xml -> xml.root("CompleteMultipartUploadResult", () -> {
             xml.text("Location", location);
             xml.text("Bucket", bucket);
-            xml.text("Key", key);
+            xml.echo("Key", key);
             xml.text("ETag", object.quotedEtag());
             object.facts().flatMap(ContentFacts::checksum).ifPresent(checksum -> checksum.write(xml));
         });

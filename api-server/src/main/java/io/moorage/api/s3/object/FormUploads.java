@@ -65,6 +65,7 @@ public final class FormUploads {
             throw new S3Exception(S3ErrorCode.USER_KEY_MUST_BE_SPECIFIED);
         }
         S3Target.checkKeyLength(key);
+        S3Target.checkNewKey(key);
         Optional<PostPolicy> policy = Optional.ofNullable(fields.get("policy")).map(PostPolicy::parse);
         fields.put("bucket", bucket.name());
         policy.ifPresent(signed -> signed.withFileName(form.fileName()).check(fields, Instant.now()));
@@ -143,7 +144,7 @@ public final class FormUploads {
         return xml -> xml.element("PostResponse", () -> {
             xml.text("Location", location);
             xml.text("Bucket", bucket);
-            xml.text("Key", key);
+            xml.echo("Key", key);
             xml.text("ETag", quotedEtag);
         });
     }

@@ -44,7 +44,7 @@ public record ListParameters(String prefix, String delimiter, int max, boolean u
     /** Returns the last entry that a marker may stand for. For a key that ends with "/", that is the file with its content. */
     String entryKeyOf(String marker) {
         boolean isCommonPrefix = !delimiter.isEmpty() && marker.indexOf(delimiter, prefix.length()) >= 0;
-        return marker.endsWith("/") && !isCommonPrefix ? ObjectKeys.fileOf(marker) : marker;
+        return ObjectKeys.mayHaveFile(marker) && !isCommonPrefix ? ObjectKeys.fileOf(marker) : marker;
     }
 
     /** Encodes a key or prefix for the response. */

@@ -8,6 +8,7 @@ import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.S3Target;
+import io.moorage.api.s3.http.XmlCharacters;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
 import io.moorage.api.s3.http.XmlReader.Fields;
@@ -247,7 +248,7 @@ public final class ObjectDeletes implements AutoCloseable {
 
     /** Reads a Delete document with 1 to 1,000 objects. @throws S3Exception MalformedXML */
     static DeleteRequest read(InputStream body) throws IOException {
-        return XmlReader.read(body, "Delete", xml -> {
+        return XmlReader.readMasked(body, "Delete", xml -> {
             boolean[] quiet = {false};
             List<Deletion> objects = new ArrayList<>();
             xml.children(name -> {
@@ -272,6 +273,7 @@ public final class ObjectDeletes implements AutoCloseable {
     private static Deletion deletion(Fields fields) {
         return new Deletion(
                 fields.text("Key")
+                        .map(XmlCharacters::unmask)
                         .filter(key -> !key.isEmpty())
                         .orElseThrow(() -> XmlReader.malformed("an Object must have a Key")),
                 fields.text("VersionId").filter(version -> !version.isEmpty()),
@@ -286,14 +288,14 @@ public final class ObjectDeletes implements AutoCloseable {
             for (Outcome outcome : outcomes) {
                 if (outcome.error().isPresent()) {
                     xml.element("Error", () -> {
-                        xml.text("Key", outcome.key());
+                        xml.echo("Key", outcome.key());
                         xml.optional("VersionId", outcome.version());
                         xml.text("Code", outcome.error().get().code().code());
-                        xml.text("Message", outcome.error().get().getMessage());
+                        xml.echo("Message", outcome.error().get().getMessage());
                     });
                 } else if (!quiet) {
                     xml.element("Deleted", () -> {
-                        xml.text("Key", outcome.key());
+                        xml.echo("Key", outcome.key());
                         xml.optional("VersionId", outcome.version());
                         outcome.marker().ifPresent(marker -> {
                             xml.text("DeleteMarker", true);

@@ -64,10 +64,11 @@ class S3TargetTest {
         assertThat(refused("/bucket/%ff")).isEqualTo(S3ErrorCode.INVALID_URI);
         assertThat(refused("/bucket/%c0%af")).isEqualTo(S3ErrorCode.INVALID_URI);
         assertThat(refused("//key")).isEqualTo(S3ErrorCode.INVALID_URI);
-        assertThat(parse("/bucket/" + "k".repeat(1024)).key()).hasSize(1024);
-        assertThat(refused("/bucket/" + "k".repeat(1025))).isEqualTo(S3ErrorCode.KEY_TOO_LONG);
+        assertThat(parse("/bucket/" + "k".repeat(1280)).key()).hasSize(1280);
+        assertThat(parse("/bucket/.snapshot/s/" + "k".repeat(1280)).key()).hasSize(1292);
+        assertThat(refused("/bucket/" + "k".repeat(1281))).isEqualTo(S3ErrorCode.KEY_TOO_LONG);
         assertThat(parse("/bucket/" + "%C3%A9".repeat(512)).key()).hasSize(512);
-        assertThat(refused("/bucket/" + "%C3%A9".repeat(512) + "k")).isEqualTo(S3ErrorCode.KEY_TOO_LONG);
+        assertThat(refused("/bucket/" + "%C3%A9".repeat(640) + "k")).isEqualTo(S3ErrorCode.KEY_TOO_LONG);
     }
 
     @Property(seed = "1")
@@ -89,5 +90,14 @@ class S3TargetTest {
                     .as("%s", thrown)
                     .isTrue();
         }
+    }
+
+    @Example
+    void theLongestDomainCountsAndIsNoBucket() {
+        List<String> nested = List.of("localhost", "s3.localhost");
+        assertThat(S3Target.bucketInHost("photos.s3.localhost:9000", nested)).isEqualTo("photos");
+        assertThat(S3Target.bucketInHost("Photos.localhost.", nested)).isEqualTo("photos");
+        assertThat(S3Target.bucketInHost("s3.localhost:9000", nested)).isEmpty();
+        assertThat(S3Target.bucketInHost("notlocalhost", nested)).isEmpty();
     }
 }

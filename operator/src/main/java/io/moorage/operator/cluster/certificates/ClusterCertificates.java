@@ -344,7 +344,7 @@ public final class ClusterCertificates implements AutoCloseable {
                 .map(ClusterCertificates::decode);
     }
 
-    /** Subject alternative names: the role, the DNS names of Services and pods, and this machine. */
+    /** Subject alternative names: the role, the DNS names of Services and pods, this machine, and the domains of S3. */
     static List<GeneralName> names(TlsObject object, StorageCluster cluster) {
         String namespace = cluster.getMetadata().getNamespace();
         List<String> services = switch (object) {
@@ -367,7 +367,13 @@ public final class ClusterCertificates implements AutoCloseable {
         names.add(new GeneralName(GeneralName.dNSName, "localhost"));
         names.add(new GeneralName(GeneralName.iPAddress, "127.0.0.1"));
         names.add(new GeneralName(GeneralName.iPAddress, "::1"));
-        return names;
+        if (object == TlsObject.API_SERVERS && cluster.getSpec().api().s3() != null) {
+            for (String domain : cluster.getSpec().api().s3().domains()) {
+                names.add(new GeneralName(GeneralName.dNSName, domain));
+                names.add(new GeneralName(GeneralName.dNSName, "*." + domain));
+            }
+        }
+        return names.stream().distinct().toList();
     }
 
     /**
