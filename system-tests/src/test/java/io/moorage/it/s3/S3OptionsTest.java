@@ -439,7 +439,8 @@ class S3OptionsTest {
 
             List<String> versions = new ArrayList<>();
             for (String method : List.of("PUT", "PUT", "PUT", "DELETE")) {
-                versions.add(http.send(method, "/options/in/v.txt", method.equals("PUT") ? "x" : "").header("x-amz-version-id"));
+                versions.add(http.send(method, "/options/in/v.txt", method.equals("PUT") ? "x" : "")
+                        .header("x-amz-version-id"));
             }
             // A noncurrent version, the delete marker, the newest version, and the last one.
             List<String> order = Stream.of(0, 3, 2, 1).map(versions::get).toList();
