@@ -112,6 +112,7 @@ final class EntryOperations {
                     ImmutableRangeSet.of(ExtentPages.around(old.getSize(), 0)));
             entry = opened.toBuilder().clearLock();
             clearDigests(entry);
+            FileFields.dropContentMetadata(entry, context.format());
             FileFields.noteForeignWrite(entry, context.timeMs);
             entries.shareExtents(volume, key, opened);
             if (!coalesce(volume, entry, append.getContent())) {

@@ -2,6 +2,7 @@ package io.moorage.node.store;
 
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.ContentMetadata;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.PosixMetadata;
 import io.moorage.protocol.StoreLimits;
@@ -17,6 +18,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
@@ -117,7 +119,7 @@ final class FileFields {
     }
 
     /** Carries out chmod, chown, utimens, setxattr and removexattr. Throws {@link MountRefusal} if an attribute cannot be changed. */
-    static void change(Entry.Builder entry, PosixChange change, long timeMs) {
+    static void change(Entry.Builder entry, PosixChange change, long timeMs, int format) {
         PosixFields.Builder fields = entry.getPosixBuilder().setChanged(time(timeMs));
         if (change.hasPermissions()) {
             fields.setMode(FileModes.type(fields) | (change.getPermissions() & FileModes.PERMISSION_BITS))
@@ -132,7 +134,11 @@ final class FileFields {
         }
         if (change.hasModified() || change.getModifiedNow()) {
             fields.setModified(change.getModifiedNow() ? time(timeMs) : change.getModified());
-            removeMetadata(entry, PosixMetadata.MTIME);
+            removeMetadata(
+                    entry,
+                    format >= StoreLimits.REPLACEMENT_FORMAT
+                            ? ContentMetadata::describesTime
+                            : PosixMetadata.MTIME::equals);
         }
         if (change.hasSetAttribute() || !change.getRemoveAttribute().isEmpty()) {
             changeAttributes(fields, change);
@@ -180,9 +186,20 @@ final class FileFields {
                 MountError.MOUNT_ERROR_NO_ATTRIBUTE, "the file has no attribute " + KeyRules.show(name));
     }
 
+    /** Removes the times and digests that clients have stored for the former bytes of an entry, in any volume. */
+    static void dropContentMetadata(Entry.Builder entry, int format) {
+        if (format >= StoreLimits.REPLACEMENT_FORMAT) {
+            removeMetadata(entry, ContentMetadata::describesContent);
+        }
+    }
+
     private static void removeMetadata(Entry.Builder entry, String name) {
+        removeMetadata(entry, name::equals);
+    }
+
+    private static void removeMetadata(Entry.Builder entry, Predicate<String> name) {
         for (int i = entry.getMetadataCount() - 1; i >= 0; i--) {
-            if (entry.getMetadata(i).getName().equals(name)) {
+            if (name.test(entry.getMetadata(i).getName())) {
                 entry.removeMetadata(i);
             }
         }

@@ -8,6 +8,7 @@ import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.FileModes;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeKind;
@@ -184,17 +185,38 @@ final class FileTree {
         if (cause.kind() == ChangeKind.CHANGE_KIND_RENAMED_TO && now.hasPosix()) {
             fields.setFileId(FileIndex.claim(context.transaction, volume, key, fields.getFileId()));
         } else {
+            boolean isReserved = writer == Writer.RESTORE
+                    && FileIndex.idOf(now) != former.getFileId()
+                    && FileIndex.confirms(context.transaction, volume.id, key, now);
             // The kernel cannot change the type of an inode.
-            fields.setFileId(
-                            FileModes.type(fields) == formerType
-                                    ? former.getFileId()
-                                    : FileIndex.claim(context.transaction, volume, key, 0))
-                    .setChanged(FileFields.time(context.timeMs));
+            boolean staysTheFile = FileModes.type(fields) == formerType && !replacesBytes(old, now, cause);
+            if (!isReserved) {
+                fields.setFileId(
+                        staysTheFile ? former.getFileId() : FileIndex.claim(context.transaction, volume, key, 0));
+            }
+            fields.setChanged(FileFields.time(context.timeMs));
         }
         return now.toBuilder()
                 .setPosix(fields)
                 .setImplied(now.getImplied() && cause.equals(Cause.PUT))
                 .build();
+    }
+
+    /**
+     * Whether a change replaces the bytes as a whole. That makes another file, as a rename onto the name does: kernels cache pages and
+     * targets of links by the id, so a reader would get parts of both versions.
+     */
+    private boolean replacesBytes(@Nullable Entry old, Entry now, Cause cause) {
+        return context.format() >= StoreLimits.REPLACEMENT_FORMAT
+                && old != null
+                && writer != Writer.MOUNT
+                && !cause.equals(Cause.APPENDED)
+                && !hasSameBytes(old, now);
+    }
+
+    /** Stored bytes never change, so equal extents prove it. */
+    static boolean hasSameBytes(Entry one, Entry other) {
+        return one.getExtentsList().equals(other.getExtentsList());
     }
 
     private static Entry withoutId(Entry entry) {

@@ -25,7 +25,8 @@ import java.time.Duration;
  * <ol>
  *   <li>CHECKING changes no entry. It finds every reason for which the restore could fail.
  *   <li>WRITING cannot fail. The volume is <em>half restored</em>: an {@link EntryOverlay} shows readers the former state, new pins and
- *       clones get that state too, and neither the history window nor the change feed records anything.
+ *       clones get that state too, and neither the history window nor the change feed records anything. In a mountable
+ *       volume it begins with a further pass, for {@link RestoredIds}.
  * </ol>
  *
  * <p>The versions in between are never readable. The pin of the former state says so, and stays as long as the history window covers them.
@@ -70,7 +71,9 @@ final class LargeRestore {
             RestoreProgress progress = volume.restore;
             StateComparison.Page page = operation.compare(
                     volume, progress.getVersion(), progress.getPath(), progress.getStartAfter(), step.getLimit());
-            if (volume.isHalfRestored()) {
+            if (progress.getReservingIds()) {
+                reserveIds(volume, page);
+            } else if (volume.isHalfRestored()) {
                 write(volume, page);
             } else {
                 checkOrFail(volume, page);
@@ -115,12 +118,21 @@ final class LargeRestore {
         pins.snapshotBeforeCommand(volume, total.getUndoSnapshot());
         volume.restore = total.toBuilder()
                 .setPhase(Phase.PHASE_WRITING)
+                .setReservingIds(operation.ids.appliesTo(volume))
                 .setFormerVersion(context.version - 1)
                 .setFormerEntries(volume.entries)
                 .setFormerBytes(volume.logicalBytes)
                 .build();
         // Its own pin, because the undo snapshot may be deleted at any time.
         pinFormerState(volume, Long.MAX_VALUE);
+    }
+
+    private void reserveIds(VolumeState volume, StateComparison.Page page) {
+        operation.ids.reserve(volume, volume.restore.getPath(), page.keys());
+        volume.restore = volume.restore.toBuilder()
+                .setStartAfter(page.next())
+                .setReservingIds(!page.next().isEmpty())
+                .build();
     }
 
     private void write(VolumeState volume, StateComparison.Page page) {

@@ -57,14 +57,14 @@ final class RangeWrites {
 
     /** Returns the entry after the write. One that changes only fields keeps the version. */
     Entry write(VolumeState volume, Found file, MountCommand command) {
-        WriteCall write = command.getCall().getWrite();
         Entry old = file.entry();
+        WriteCall write = resolve(command.getCall().getWrite(), old);
         Entry.Builder next = old.toBuilder().clearImplied();
         if (write.hasTruncateTo() || write.getRangesCount() > 0) {
             MountedFiles.checkRegular(file);
             FileFields.touch(next, context.timeMs);
         }
-        FileFields.change(next, write.getFields(), context.timeMs);
+        FileFields.change(next, write.getFields(), context.timeMs, context.format());
         long kept = write.hasTruncateTo() ? write.getTruncateTo() : old.getSize();
         List<WriteRange> ranges = write.getAppend()
                 ? List.of(write.getRanges(0).toBuilder().setOffset(kept).build())
@@ -85,6 +85,7 @@ final class RangeWrites {
         List<Extent> base = kept < old.getSize() ? ExtentLists.cut(opened, 0, kept) : opened;
         List<Extent> extents = splice.store(fresh -> overwrite(base, size, ranges, fresh));
         EntryOperations.clearDigests(next);
+        FileFields.dropContentMetadata(next, context.format());
         next.setVersion(context.version)
                 .setModifiedAtMs(context.timeMs)
                 .setSize(size)
@@ -99,6 +100,20 @@ final class RangeWrites {
             setFragmented(volume, file.id(), true);
         }
         return stored;
+    }
+
+    /** Checks the condition of a write, and turns its growth into a truncation. */
+    private WriteCall resolve(WriteCall write, Entry file) {
+        if (context.format() < StoreLimits.REPLACEMENT_FORMAT) {
+            return write;
+        }
+        if (write.getRequiredVersion() != 0 && write.getRequiredVersion() != file.getVersion()) {
+            throw new MountRefusal(MountError.MOUNT_ERROR_STALE, "another writer has changed the file");
+        }
+        long size = write.hasTruncateTo() ? write.getTruncateTo() : file.getSize();
+        return Long.compareUnsigned(write.getGrowTo(), size) > 0
+                ? write.toBuilder().setTruncateTo(write.getGrowTo()).build()
+                : write;
     }
 
     private Entry open(VolumeState volume, Entry file, RangeSet<Long> bytes) {

@@ -33,11 +33,13 @@ final class RestoreOperation {
     private final ApplyContext context;
     private final CurrentEntries entries;
     private final PinOperations pins;
+    final RestoredIds ids;
 
     RestoreOperation(ApplyContext context, CurrentEntries entries, PinOperations pins) {
         this.context = context;
         this.entries = entries;
         this.pins = pins;
+        this.ids = new RestoredIds(context, entries);
     }
 
     /** What restoring some keys changes: their numbers, and the usage in bytes. */
@@ -69,8 +71,13 @@ final class RestoreOperation {
             pins.snapshotBeforeCommand(volume, restore.getUndoSnapshot());
             result.setUndoSnapshot(restore.getUndoSnapshot());
         }
-        page.keys().forEach(each -> write(volume, each));
+        boolean renumbered = ids.appliesTo(volume) && ids.reserve(volume, restore.getPath(), page.keys());
+        page.keys().forEach(each -> write(volume, renumbered ? withPresentEntry(volume, each) : each));
         return result.build();
+    }
+
+    private DifferingKey withPresentEntry(VolumeState volume, DifferingKey each) {
+        return new DifferingKey(each.key(), context.currentEntry(volume.id, each.key()), each.to());
     }
 
     /** Returns the next keys to restore. An unfinished clone needs no overlay for it: it has taken over every key that has changed. */

@@ -48,7 +48,8 @@ final class TreeCheck {
         }
         forEach(Family.DATA, Keys.file(id, 0), Keys.file(id, -1), (key, value) -> {
             long fileId = Keys.fileIdOf(key);
-            if (FileIndex.idOf(entry(Keys.text(value))) != fileId
+            boolean mayBeReserved = LargeRestore.isWriting(volume.getRestore());
+            if ((FileIndex.idOf(entry(Keys.text(value))) != fileId && !mayBeReserved)
                     || fileId >= volume.getTree().getNextFileId()) {
                 faults.accept("file id " + fileId + " leads to " + KeyRules.show(Keys.text(value))
                         + ", which does not have it, or was never given out");

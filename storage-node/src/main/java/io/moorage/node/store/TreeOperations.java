@@ -194,6 +194,7 @@ final class TreeOperations {
                         .clearLeaseId();
         if (copy.hasRange()) {
             EntryOperations.clearDigests(entry);
+            FileFields.dropContentMetadata(entry, context.format());
             cutToRange(entry, copy);
             FileFields.noteForeignWrite(entry, context.timeMs);
         }

@@ -1,0 +1,72 @@
+package io.moorage.node.store;
+
+import io.moorage.node.kv.Family;
+import io.moorage.node.store.StateComparison.DifferingKey;
+import io.moorage.node.store.command.KeyRules;
+import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.FileModes;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.TreePaths;
+import io.moorage.protocol.v1.Entry;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Lets a file keep its id, and so its open descriptors and locks, when a restore renames it back.
+ *
+ * <p>A restore deletes the present name and writes the former one, in key order and perhaps in different commands. So it passes over its
+ * keys once before it writes any, and <em>reserves</em> the ids: the {@link FileIndex} then leads to the former name, and the present name
+ * gets a new id. {@link FileTree#adopt} gives a key the id that is reserved for it. Mounts wait until the restore has ended.
+ */
+@NullMarked
+final class RestoredIds {
+
+    private final ApplyContext context;
+    private final CurrentEntries entries;
+
+    RestoredIds(ApplyContext context, CurrentEntries entries) {
+        this.context = context;
+        this.entries = entries;
+    }
+
+    boolean appliesTo(VolumeState volume) {
+        return context.format() >= StoreLimits.REPLACEMENT_FORMAT && volume.tree != null && !volume.tree.getBuilding();
+    }
+
+    /** Returns whether it has changed any entry; the keys may then have outdated present entries. */
+    boolean reserve(VolumeState volume, String path, List<DifferingKey> keys) {
+        boolean changed = false;
+        for (DifferingKey each : keys) {
+            changed |= each.to() != null && reserve(volume, path, Keys.text(each.key()), each.to());
+        }
+        return changed;
+    }
+
+    private boolean reserve(VolumeState volume, String path, String formerKey, Entry former) {
+        long id = FileIndex.idOf(former);
+        String key = FileIndex.keyOf(context.transaction, volume.id, id);
+        if (key == null || key.equals(formerKey) || !isRestored(path, key) || !TreePaths.isPath(formerKey)) {
+            return false;
+        }
+        byte[] record = context.transaction.get(Family.HEAD, Keys.entry(volume.id, Keys.utf8(key)));
+        Entry present = record == null ? null : ApplyContext.parseEntry(record);
+        if (present == null
+                || FileIndex.idOf(present) != id
+                || present.getLeaseId() != 0
+                || FileModes.type(present.getPosix()) != FileModes.type(former.getPosix())
+                || !FileTree.hasSameBytes(present, former)) {
+            return false;
+        }
+        FileIndex.remove(context.transaction, volume.id, key, present);
+        FileIndex.claim(context.transaction, volume, formerKey, id);
+        Entry.Builder renumbered = present.toBuilder();
+        renumbered.getPosixBuilder().setFileId(FileIndex.claim(context.transaction, volume, key, 0));
+        entries.rewrite(volume, Keys.utf8(key), present, renumbered.build());
+        return true;
+    }
+
+    /** A file that has left the restored path stays where it is, and its former name gets a copy. */
+    private static boolean isRestored(String path, String key) {
+        return TreePaths.isDirectory(path) && key.startsWith(path) && !KeyRules.isHidden(key);
+    }
+}
