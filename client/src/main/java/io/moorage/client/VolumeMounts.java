@@ -20,10 +20,13 @@ import io.moorage.protocol.FileModes;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.TreePaths;
+import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.FileRef;
+import io.moorage.protocol.v1.Invalidation;
+import io.moorage.protocol.v1.Invalidations;
 import io.moorage.protocol.v1.MakeDirectory;
 import io.moorage.protocol.v1.MountCommand;
 import io.moorage.protocol.v1.MountError;
@@ -130,6 +133,28 @@ public final class VolumeMounts {
             info.setCapacityBytes(info.getUsedBytes() + freeBytes());
         }
         return response.build();
+    }
+
+    /** Adds what a mount has to drop from its caches after a change. */
+    public static void addInvalidations(Change change, Invalidations.Builder invalidations) {
+        if (change.getFileId() == 0) {
+            return;
+        }
+        if (change.getReplacedFileId() != 0) {
+            invalidations.addChangesBuilder().setFileId(change.getReplacedFileId());
+        }
+        Invalidation.Builder invalidation = invalidations
+                .addChangesBuilder()
+                .setFileId(change.getFileId())
+                .setVersion(
+                        switch (change.getKind()) {
+                            case CHANGE_KIND_DELETED, CHANGE_KIND_EXPIRED -> 0;
+                            case CHANGE_KIND_AMENDED -> change.getPreviousVersion();
+                            default -> change.getVersion();
+                        });
+        if (change.getParentId() != 0) {
+            invalidation.setParentId(change.getParentId()).setName(TreePaths.name(change.getKey()));
+        }
     }
 
     /** Estimates how much more the cluster can store with the replicas of the home group. */

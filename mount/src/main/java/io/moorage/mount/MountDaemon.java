@@ -2,6 +2,8 @@ package io.moorage.mount;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.moorage.mount.budget.DaemonBudget;
 import io.moorage.mount.control.ControlMessage;
 import io.moorage.mount.control.MountException;
@@ -11,9 +13,12 @@ import io.moorage.mount.files.MetadataCache;
 import io.moorage.mount.fuse.ServedMount;
 import io.moorage.mount.linux.Descriptor;
 import io.moorage.mount.linux.Errno;
+import io.moorage.mount.linux.FuseDevice;
 import io.moorage.mount.linux.KernelMounts;
 import io.moorage.mount.linux.UnixSocket;
+import io.moorage.mount.remote.HttpTransport;
 import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.remote.Transport;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.DescribeCall;
@@ -61,11 +66,12 @@ public final class MountDaemon implements AutoCloseable {
     private final Path mountsDirectory;
     private final UnixSocket listener;
     private final DaemonBudget budget = new DaemonBudget();
-    private final MetadataCache cache = new MetadataCache();
+    private final PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private final ServedMount.Shared shared = new ServedMount.Shared(budget, new MetadataCache(), metrics);
     /** By incarnation. */
     private final Map<String, ServedMount> mounts = new ConcurrentHashMap<>();
 
-    private final Set<MountClient> describing = ConcurrentHashMap.newKeySet();
+    private final Set<Transport> describing = ConcurrentHashMap.newKeySet();
     private final HolderEvents events = new HolderEvents();
     private volatile boolean exchanged;
     private volatile boolean closed;
@@ -111,6 +117,11 @@ public final class MountDaemon implements AutoCloseable {
         return exchanged && events.hasHolder();
     }
 
+    /** Returns the metrics of all mounts. */
+    public PrometheusMeterRegistry metrics() {
+        return metrics;
+    }
+
     public int mountCount() {
         return mounts.size();
     }
@@ -118,7 +129,7 @@ public final class MountDaemon implements AutoCloseable {
     private void tickUntilClosed() {
         while (!closed || !isQuiet()) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(TICK_MS));
-            describing.forEach(MountClient::tick);
+            describing.forEach(Transport::tick);
             for (ServedMount mount : mounts.values()) {
                 try {
                     mount.tick();
@@ -175,6 +186,7 @@ public final class MountDaemon implements AutoCloseable {
             case ControlMessage.SERVE -> serve(request);
             case ControlMessage.FETCH -> find(request.text()).handOver(ok);
             case ControlMessage.STATUS -> ok.with(find(request.text()).status());
+            case ControlMessage.METRICS -> ok = new ControlMessage(ControlMessage.OK, metrics.scrape());
             case ControlMessage.PRUNE -> prune(request.words());
             default ->
                 throw new MountException(Kind.INVALID, "the daemon is too old for '" + request.type() + "'; update it");
@@ -191,8 +203,9 @@ public final class MountDaemon implements AutoCloseable {
     }
 
     private MountInfo describe(MountSettings settings) throws MountException {
-        MountClient client = new MountClient(settings, 0, () -> 0, budget.responses(), warning -> {});
-        describing.add(client);
+        Transport transport = new HttpTransport(settings.volume(), budget.responses());
+        MountClient client = new MountClient(settings, 0, () -> 0, transport, budget.clock(), warning -> {});
+        describing.add(transport);
         try {
             DescribeCall.Builder call = DescribeCall.newBuilder().setState(settings.state());
             return client.call(
@@ -212,13 +225,14 @@ public final class MountDaemon implements AutoCloseable {
                 default -> new MountException(Kind.FAILED, e.reason());
             };
         } finally {
-            describing.remove(client);
-            client.closeIdle(0);
+            describing.remove(transport);
+            transport.closeIdle();
         }
     }
 
     private synchronized void serve(ControlMessage offer) throws IOException, MountException {
         Descriptor connection = offer.descriptor();
+        FuseDevice device = null;
         boolean taken = false;
         try {
             String incarnation = offer.facts().incarnation();
@@ -231,11 +245,14 @@ public final class MountDaemon implements AutoCloseable {
             if (closed) {
                 throw new MountException(Kind.UNAVAILABLE, "the daemon is stopping");
             }
+            device = new FuseDevice(connection);
             ServedMount mount = new ServedMount(
-                    offer,
+                    settings,
+                    offer.facts(),
+                    device,
+                    new HttpTransport(settings.volume(), budget.responses()),
                     mountsDirectory.resolve(incarnation),
-                    budget,
-                    cache,
+                    shared,
                     events.warningsOf(incarnation, settings.path()),
                     () -> forget(incarnation, settings));
             taken = true;
@@ -243,7 +260,9 @@ public final class MountDaemon implements AutoCloseable {
             mounts.put(incarnation, mount);
             LOG.info("Serving {} at {}", settings.source(), settings.path());
         } finally {
-            if (!taken) {
+            if (!taken && device != null) {
+                device.close();
+            } else if (!taken) {
                 connection.close();
             }
         }

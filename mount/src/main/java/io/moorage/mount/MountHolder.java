@@ -202,6 +202,11 @@ public final class MountHolder implements AutoCloseable {
         }
     }
 
+    /** Returns the daemon's metrics, in the format of Prometheus. */
+    public String metrics() throws MountException {
+        return call(new ControlMessage(ControlMessage.METRICS, "")).text();
+    }
+
     /** Asks the cluster for the space and the root of a volume, which need not be mounted. Gives up after 10 s. */
     public MountInfo describe(MountSettings settings) throws MountException {
         try {

@@ -5,12 +5,10 @@ import io.moorage.api.kv.ChangeJson;
 import io.moorage.api.kv.Watchers;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeMounts;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.Position;
-import io.moorage.protocol.TreePaths;
-import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.protocol.v1.Invalidation;
 import io.moorage.protocol.v1.Invalidations;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
@@ -44,7 +42,7 @@ final class MountPolls {
         Invalidations.Builder invalidations = Invalidations.newBuilder();
         try {
             Kv.ChangeSet changes = watchers.await(feed, query, Duration.ofMillis(poll.getWaitMs()));
-            changes.changes().forEach(change -> add(change, invalidations));
+            changes.changes().forEach(change -> VolumeMounts.addInvalidations(change, invalidations));
             invalidations.setPosition(changes.next().toString());
         } catch (MoorageException e) {
             if (e.code() != ErrorCode.ERROR_CODE_COMPACTED) {
@@ -57,26 +55,5 @@ final class MountPolls {
                                     .toString());
         }
         return MountResponse.newBuilder().setInvalidations(invalidations).build();
-    }
-
-    private static void add(Change change, Invalidations.Builder invalidations) {
-        if (change.getFileId() == 0) {
-            return;
-        }
-        if (change.getReplacedFileId() != 0) {
-            invalidations.addChangesBuilder().setFileId(change.getReplacedFileId());
-        }
-        Invalidation.Builder invalidation = invalidations
-                .addChangesBuilder()
-                .setFileId(change.getFileId())
-                .setVersion(
-                        switch (change.getKind()) {
-                            case CHANGE_KIND_DELETED, CHANGE_KIND_EXPIRED -> 0;
-                            case CHANGE_KIND_AMENDED -> change.getPreviousVersion();
-                            default -> change.getVersion();
-                        });
-        if (change.getParentId() != 0) {
-            invalidation.setParentId(change.getParentId()).setName(TreePaths.name(change.getKey()));
-        }
     }
 }

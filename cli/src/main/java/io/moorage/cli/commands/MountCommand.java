@@ -49,7 +49,7 @@ import picocli.CommandLine.Parameters;
 public final class MountCommand extends CliCommand {
     private static final String ID = "mount";
 
-    /** How often the file with the access key is read again, so that a rotated key takes effect. */
+    /** How often the file with the access key is read again, so that a rotated key takes effect, and the metrics are written. */
     private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(5);
 
     private static final Duration UNMOUNT_WAIT = Duration.ofSeconds(10);
@@ -81,6 +81,13 @@ public final class MountCommand extends CliCommand {
             description = "holds unsent writes and the log (default: one for PATH in ~/.local/state/moorage/mounts)")
     private @Nullable Path stateDirectory;
 
+    @Option(
+            names = "--metrics-file",
+            paramLabel = "FILE",
+            description =
+                    "write the mount's metrics there every 5 s, as the textfile collector of node_exporter reads them")
+    private @Nullable Path metricsFile;
+
     private final CountDownLatch ended = new CountDownLatch(1);
 
     @Override
@@ -92,6 +99,8 @@ public final class MountCommand extends CliCommand {
         RemotePath remote = RemotePath.parseVolumeOrPath(source, session).directory();
         Path target = mountPoint();
         Path state = stateDirectoryOf(target);
+        Optional<MetricsFile> metrics =
+                Optional.ofNullable(metricsFile).map(file -> new MetricsFile(file, target, session::warn));
         MountSettings settings = new MountSettings(
                 ID,
                 target,
@@ -114,7 +123,7 @@ public final class MountCommand extends CliCommand {
                                         + "; unmount that first, or choose another path"
                                 : "another `moorage mount` uses " + state + "; choose another --state-directory");
             }
-            hold(settings, state);
+            hold(settings, state, metrics);
         } catch (MountException e) {
             throw Failure.of(exitCodeOf(e), Reasons.of(e), e);
         }
@@ -169,20 +178,25 @@ public final class MountCommand extends CliCommand {
                 Objects.requireNonNullElse(server.authorization(), ""));
     }
 
-    private void hold(MountSettings settings, Path state) throws MountException, InterruptedException, IOException {
+    private void hold(MountSettings settings, Path state, Optional<MetricsFile> metrics)
+            throws MountException, InterruptedException, IOException {
         // Only the ciphers of TLS repay the optimizing compiler; see docs/decisions/0011.
         List<String> jvmOptions =
                 settings.access().url().startsWith("https:") ? List.of() : List.of("-XX:TieredStopAtLevel=1");
         try (MountHolder holder = MountHolder.open(state, new Events(new DaemonLauncher(state, jvmOptions), state))) {
-            Thread onSignal = new Thread(() -> unmountAndExit(holder, settings.path()));
+            Thread onSignal = new Thread(() -> {
+                metrics.ifPresent(MetricsFile::delete);
+                unmountAndExit(holder, settings.path());
+            });
             Runtime.getRuntime().addShutdownHook(onSignal);
             try {
                 // On a busy machine, the start of a JVM can take longer than the holder waits by itself.
                 holder.awaitDaemon(timeout());
                 announce(settings, holder.mount(settings), state);
-                renewUntilEnded(holder, settings.access());
+                renewUntilEnded(holder, settings.access(), () -> metrics.ifPresent(file -> file.update(holder)));
                 removeIfDead(settings.path());
             } finally {
+                metrics.ifPresent(MetricsFile::delete);
                 try {
                     Runtime.getRuntime().removeShutdownHook(onSignal);
                 } catch (IllegalStateException e) {
@@ -208,9 +222,11 @@ public final class MountCommand extends CliCommand {
         session.console().out().flush();
     }
 
-    private void renewUntilEnded(MountHolder holder, ApiAccess first) throws InterruptedException {
+    private void renewUntilEnded(MountHolder holder, ApiAccess first, Runnable report) throws InterruptedException {
         ApiAccess current = first;
+        report.run();
         while (!ended.await(RENEWAL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+            report.run();
             try {
                 ApiAccess latest = access();
                 if (!latest.equals(current)) {

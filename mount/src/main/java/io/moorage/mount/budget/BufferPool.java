@@ -20,6 +20,7 @@ public final class BufferPool {
     }
 
     public synchronized ByteBuffer take(Waiter waiter) {
+        waiter.waitsFor("a buffer");
         waiter.await(this, () -> available > 0);
         return next();
     }

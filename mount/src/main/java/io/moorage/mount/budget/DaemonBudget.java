@@ -1,10 +1,10 @@
 package io.moorage.mount.budget;
 
 import io.moorage.mount.linux.KernelMounts;
+import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.ResponseMemory;
 import io.moorage.protocol.DaemonThreads;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -29,8 +29,8 @@ public final class DaemonBudget {
     private static final int MAX_SHARED_WORKERS = 128;
     private static final int MAX_LOCK_WAITERS = 128;
 
-    private final ExecutorService threads = new ThreadPoolExecutor(
-            0, Integer.MAX_VALUE, 20, TimeUnit.SECONDS, new SynchronousQueue<>(), DaemonThreads.named("mount"));
+    private final Executor threads;
+    private final MountClock clock;
     private final BufferPool requests = new BufferPool(4, KernelMounts.MAX_TRANSFER_BYTES + 4096);
     private final BufferPool replies = new BufferPool(16, KernelMounts.MAX_TRANSFER_BYTES);
     private final BufferPool segments = new BufferPool(16, READ_AHEAD_BYTES);
@@ -39,6 +39,28 @@ public final class DaemonBudget {
     private final Semaphore lockWaiters = new Semaphore(MAX_LOCK_WAITERS);
     private final AtomicInteger openFiles = new AtomicInteger();
     private final AtomicLong spooledBytes = new AtomicLong();
+
+    public DaemonBudget() {
+        this(
+                new ThreadPoolExecutor(
+                        0,
+                        Integer.MAX_VALUE,
+                        20,
+                        TimeUnit.SECONDS,
+                        new SynchronousQueue<>(),
+                        DaemonThreads.named("mount")),
+                MountClock.SYSTEM);
+    }
+
+    /** The executor must not run a task within {@code execute}. */
+    public DaemonBudget(Executor threads, MountClock clock) {
+        this.threads = threads;
+        this.clock = clock;
+    }
+
+    public MountClock clock() {
+        return clock;
+    }
 
     /** Has no limit of its own: each user bounds its tasks, most by a {@link WorkerShare}. */
     public Executor threads() {

@@ -35,6 +35,8 @@ public final class ControlMessage {
     public static final String FETCH = "fetch";
     /** Request whose text is an incarnation. The answer has its status. */
     public static final String STATUS = "status";
+    /** Request. The answer's text has the metrics of all mounts, in the format of Prometheus. */
+    public static final String METRICS = "metrics";
     /** Request whose text lists the holder's incarnations. The daemon deletes the state of others that it does not serve. */
     public static final String PRUNE = "prune";
     /** Request. The answer's text lists the served incarnations. Events follow until the daemon ends. */

@@ -1,26 +1,71 @@
 package io.moorage.mount.files;
 
+import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.remote.MountClock;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
 import java.io.Reader;
 import java.nio.ByteBuffer;
-import java.time.Instant;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Changes the size, mode, owner, time and extended attributes of a file, after its unsent writes. Each change is one call. Thread-safe. */
 @NullMarked
 public final class FileChanges {
+    private static final Logger LOG = LoggerFactory.getLogger(FileChanges.class);
+
+    private final MountClock clock;
     private final Inodes inodes;
+    private final HandleTable openFiles;
     private final WriteBack writeBack;
 
-    FileChanges(Inodes inodes, WriteBack writeBack) {
+    FileChanges(MountClock clock, Inodes inodes, HandleTable openFiles, WriteBack writeBack) {
+        this.clock = clock;
         this.inodes = inodes;
+        this.openFiles = openFiles;
         this.writeBack = writeBack;
+    }
+
+    /**
+     * Applies a call that sets the size through an open file.
+     *
+     * <p>When a direct write beyond its cached size fails, the kernel truncates the file to that size ({@code fuse_direct_IO}), by a request
+     * that looks like ftruncate(2). That would cut off what other mounts have written, or fill the place of dropped writes with zeros. So
+     * a truncation that may be the kernel's fails with ESTALE if it could do either. The kernel ignores that error.
+     */
+    public Inode truncate(Caller caller, long number, WriteCall.Builder call, boolean dropsPrivileges) {
+        HandleTable.Handle handle = openFiles.get(number);
+        openFiles.checkNotFenced(handle);
+        Inode inode = handle.inode;
+        long size = call.getTruncateTo();
+        if (mayBeRollback(handle, size)) {
+            writeBack.drain(caller, inode.id());
+            MountedFile file = inodes.ask(caller, inode);
+            if (size == file.getSize()) {
+                return inode;
+            }
+            if (size > file.getSize() || !inode.isOwnVersion(file.getVersion())) {
+                LOG.info("Inode {} keeps its {} bytes: the size {} is outdated", inode.id(), file.getSize(), size);
+                inodes.expire(inode.id());
+                throw new Errno(Errno.ESTALE);
+            }
+            call.setRequiredVersion(file.getVersion());
+        }
+        return apply(caller, call, dropsPrivileges);
+    }
+
+    /** A direct write also fails without a request, for a bad address or a fatal signal. */
+    private boolean mayBeRollback(HandleTable.Handle handle, long size) {
+        return openFiles.setWriteFailed(handle, false)
+                ? handle.inode.kernelSize.mayBe(size)
+                : openFiles.isDirect(handle) && handle.inode.kernelSize.isLastKnown(size);
     }
 
     /** Applies a call that has no bytes. With {@code dropsPrivileges}, it also clears setuid and setgid, unless it sets the mode. */
@@ -40,9 +85,9 @@ public final class FileChanges {
         if ((call.hasTruncateTo() || call.getRangesCount() > 0)
                 && !call.getFields().hasModified()) {
             // The time of this machine, as for writes.
-            call.getFieldsBuilder().setModified(FileModes.timestamp(Instant.now()));
+            call.getFieldsBuilder().setModified(FileModes.timestamp(clock.now()));
         }
-        long askedAt = System.nanoTime();
+        long askedAt = clock.nanos();
         MountResponse response = inodes.change(caller, MountRequest.newBuilder().setWrite(call), payload);
         return inodes.observe(Stat.of(response.getFile()), askedAt);
     }
@@ -61,12 +106,23 @@ public final class FileChanges {
         apply(caller, WriteCall.newBuilder().setFileId(fileId).addRanges(hole), false);
     }
 
-    /** Grows a file to at least a size. It writes the last byte, because a truncation would cut off what another mount has just added. */
+    /** Grows a file to at least a size. A truncation would cut off what another mount has just added. */
     public void grow(Caller caller, long fileId, long size) {
         writeBack.drain(caller, fileId);
-        if (inodes.ask(caller, inodes.get(fileId)).getSize() >= size) {
-            return;
+        Inode inode = inodes.get(fileId);
+        if (inodes.ask(caller, inode).getSize() < size) {
+            WriteCall.Builder call = WriteCall.newBuilder().setFileId(fileId).setGrowTo(size);
+            call.getFieldsBuilder().setModified(FileModes.timestamp(clock.now()));
+            inodes.changeRepeatably(caller, MountRequest.newBuilder().setWrite(call));
+            if (inode.stat().size() < size) {
+                writeLastByte(caller, fileId, size);
+            }
         }
+        inode.written(size);
+    }
+
+    /** For a group before store format 12. */
+    private void writeLastByte(Caller caller, long fileId, long size) {
         WriteRange.Builder last = WriteRange.newBuilder().setOffset(size - 1).setLength(1);
         apply(caller, WriteCall.newBuilder().setFileId(fileId).addRanges(last), false, new MountClient.Payload() {
             @Override

@@ -1,7 +1,12 @@
 package io.moorage.mount.files;
 
 import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.DiscreteDomain;
+import com.google.common.collect.ImmutableRangeSet;
 import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.mount.state.SlotFile;
@@ -10,8 +15,10 @@ import io.moorage.protocol.v1.RangeLock;
 import io.moorage.protocol.v1.SetLockCall;
 import io.moorage.protocol.v1.TestLockCall;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
@@ -25,20 +32,40 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The cluster has the ranges. The daemon stores only who may hold any, so that closing a file without locks costs no call. An owner
  * whose file is closed is <i>abandoned</i>, until the cluster has freed its locks.
+ *
+ * <p>The kernel names the owner of a flock or of an open file description lock by the address of the open file. It may use that address
+ * again before it sends RELEASE for the former file, which waits for reads ahead. So an owner that appears with another handle may be
+ * a new one. For flock that is certain. For fcntl it may also be a process with two descriptors: the owner then moves to the new handle,
+ * and if the former one is released, only the ranges that the new one has locked stay.
  */
 @NullMarked
 final class FileLocks {
     private static final int CAPACITY = 8192;
     private static final long MAX_BACK_OFF_MS = 250;
 
-    /** Fields of a slot. Its key is the number of the handle that took the first lock. */
+    /** Fields of a slot. Its key is the number of the handle that the owner has used last. */
     private static final int FILE_ID = 1;
 
     private static final int OWNER = 2;
     private static final int FLOCK = 3;
     private static final int ABANDONED = 4;
 
-    private record Owner(int slot, long handle, long fileId, long id, boolean flock) {}
+    private record Owner(int slot, long handle, long fileId, long id, boolean flock) {
+        boolean uses(HandleTable.Handle open) {
+            return handle == open.number;
+        }
+    }
+
+    /** An owner's move to another handle. If the daemon ends, the former handle's ranges stay until the new one is closed. */
+    private static final class Move {
+        final long formerHandle;
+        final RangeSet<Long> lockedSince = TreeRangeSet.create();
+        boolean isFormerReleased;
+
+        Move(long formerHandle) {
+            this.formerHandle = formerHandle;
+        }
+    }
 
     private final MountContext mount;
     private final Inodes inodes;
@@ -47,6 +74,7 @@ final class FileLocks {
     private final Executor background;
     private final SlotFile slots;
     private final ListMultimap<Long, Owner> owners = ArrayListMultimap.create();
+    private final Map<Owner, Move> moves = new HashMap<>();
     private final Set<Long> busyFiles = new HashSet<>();
     /** Files for which a background task frees abandoned locks. */
     private final Set<Long> cleanedFiles = new HashSet<>();
@@ -112,6 +140,7 @@ final class FileLocks {
     }
 
     private synchronized long awaitUnlock(Caller caller, int stripe, long seen, long timeoutMs) {
+        caller.waitsFor("a lock that another owner holds");
         caller.await(this, () -> unlocks[stripe] != seen || caller.isSignalled(), timeoutMs);
         if (caller.isSignalled()) {
             throw new Errno(Errno.EINTR);
@@ -125,7 +154,7 @@ final class FileLocks {
         enter(caller, fileId);
         try {
             freeAbandonedAlone(caller, fileId);
-            Owner known = find(fileId, owner -> owner.id() == lock.getOwner() && owner.flock() == lock.getFlock());
+            Owner known = ownerOf(caller, handle, lock);
             if (known == null && unlocking) {
                 return true;
             }
@@ -150,6 +179,7 @@ final class FileLocks {
                 }
                 return false;
             }
+            noteRange(owner, lock);
             if (!unlocking) {
                 inodes.expire(fileId);
             } else if (lock.getFirst() == 0 && lock.getLast() == Long.MAX_VALUE) {
@@ -158,6 +188,45 @@ final class FileLocks {
             return true;
         } finally {
             leave(fileId);
+        }
+    }
+
+    /** Returns null if the owner has no locks. */
+    private @Nullable Owner ownerOf(Caller caller, HandleTable.Handle handle, RangeLock lock) {
+        Owner known =
+                find(handle.inode.id(), owner -> owner.id() == lock.getOwner() && owner.flock() == lock.getFlock());
+        if (known == null || known.uses(handle)) {
+            return known;
+        }
+        if (known.flock()) {
+            free(caller, known);
+            return null;
+        }
+        return move(known, handle);
+    }
+
+    private synchronized @Nullable Owner move(Owner owner, HandleTable.Handle handle) {
+        if (!owners.remove(owner.fileId(), owner)) {
+            return null;
+        }
+        Move move = new Move(owner.handle());
+        move.isFormerReleased = isAbandoned(owner);
+        slots.put(owner.slot(), ABANDONED, 0);
+        slots.publish(owner.slot(), handle.number);
+        Owner moved = new Owner(owner.slot(), handle.number, owner.fileId(), owner.id(), false);
+        owners.put(moved.fileId(), moved);
+        moves.remove(owner);
+        moves.put(moved, move);
+        return moved;
+    }
+
+    private synchronized void noteRange(Owner owner, RangeLock lock) {
+        Move move = moves.get(owner);
+        Range<Long> range = Range.closed(lock.getFirst(), lock.getLast()).canonical(DiscreteDomain.longs());
+        if (move != null && lock.getMode() == RangeLock.Mode.MODE_UNSPECIFIED) {
+            move.lockedSince.remove(range);
+        } else if (move != null) {
+            move.lockedSince.add(range);
         }
     }
 
@@ -179,6 +248,7 @@ final class FileLocks {
     /** For the last close of a handle, which ends its flock and open file description locks. */
     synchronized void abandonHandle(HandleTable.Handle handle) {
         abandon(handle.inode.id(), owner -> owner.handle() == handle.number);
+        moves.values().forEach(move -> move.isFormerReleased |= move.formerHandle == handle.number);
         cleanLater(handle.inode.id());
     }
 
@@ -186,8 +256,16 @@ final class FileLocks {
         owners.get(fileId).stream().filter(which).forEach(owner -> slots.put(owner.slot(), ABANDONED, 1));
     }
 
+    private boolean isAbandoned(Owner owner) {
+        return slots.get(owner.slot(), ABANDONED) != 0;
+    }
+
+    /** Returns an owner that has ranges of a closed file. */
     private @Nullable Owner findAbandoned(long fileId) {
-        return find(fileId, owner -> slots.get(owner.slot(), ABANDONED) != 0);
+        return find(fileId, owner -> {
+            Move move = moves.get(owner);
+            return isAbandoned(owner) || (move != null && move.isFormerReleased);
+        });
     }
 
     void freeAbandoned(Waiter waiter, long fileId) {
@@ -203,21 +281,40 @@ final class FileLocks {
 
     private void freeAbandonedAlone(Waiter waiter, long fileId) {
         for (Owner owner = findAbandoned(fileId); owner != null; owner = findAbandoned(fileId)) {
-            free(waiter, owner);
+            RangeSet<Long> kept = keptRanges(owner);
+            if (kept.isEmpty()) {
+                free(waiter, owner);
+            } else {
+                unlock(waiter, owner, kept.complement());
+                synchronized (this) {
+                    moves.remove(owner);
+                }
+            }
         }
     }
 
+    private synchronized RangeSet<Long> keptRanges(Owner owner) {
+        Move move = moves.get(owner);
+        return move == null || isAbandoned(owner) ? ImmutableRangeSet.of() : ImmutableRangeSet.copyOf(move.lockedSince);
+    }
+
     private void free(Waiter waiter, Owner owner) {
+        unlock(waiter, owner, ImmutableRangeSet.of(Range.all()));
+        remove(owner);
+    }
+
+    private void unlock(Waiter waiter, Owner owner, RangeSet<Long> ranges) {
         writeBack.drain(waiter, owner.fileId());
-        RangeLock.Builder all = RangeLock.newBuilder().setLast(Long.MAX_VALUE);
         long session = mount.lease().current();
+        if (session == 0) {
+            return;
+        }
+        RangeLock.Builder lock = RangeLock.newBuilder().setOwner(owner.id()).setFlock(owner.flock());
         try {
-            if (session != 0) {
-                send(
-                        waiter,
-                        session,
-                        owner.fileId(),
-                        all.setOwner(owner.id()).setFlock(owner.flock()).build());
+            for (Range<Long> range : ranges.subRangeSet(Range.atLeast(0L)).asRanges()) {
+                lock.setFirst(range.lowerEndpoint())
+                        .setLast(range.hasUpperBound() ? range.upperEndpoint() - 1 : Long.MAX_VALUE);
+                send(waiter, session, owner.fileId(), lock.build());
             }
         } catch (Errno e) {
             // A file that is gone has no locks.
@@ -225,7 +322,6 @@ final class FileLocks {
                 throw e;
             }
         }
-        remove(owner);
     }
 
     /** Frees the locks that an interrupted close or an earlier daemon has left. */
@@ -270,6 +366,7 @@ final class FileLocks {
 
     private synchronized void remove(Owner owner) {
         if (owners.remove(owner.fileId(), owner)) {
+            moves.remove(owner);
             slots.free(owner.slot());
             mount.budget().openFiles().decrementAndGet();
         }
@@ -280,6 +377,7 @@ final class FileLocks {
     }
 
     private synchronized void enter(Waiter waiter, long fileId) {
+        waiter.waitsFor("another lock call for the file");
         waiter.await(this, () -> !busyFiles.contains(fileId));
         busyFiles.add(fileId);
     }

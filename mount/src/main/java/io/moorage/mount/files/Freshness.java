@@ -1,12 +1,13 @@
 package io.moorage.mount.files;
 
+import io.moorage.mount.remote.MountClock;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Decides whether a cached answer may be used instead of asking. Times are of System.nanoTime(). Thread-safe.
+ * Decides whether a cached answer may be used instead of asking. Times are of {@link MountClock#nanos}. Thread-safe.
  *
  * <p>An answer is fresh if nothing is known to have changed since it was asked for. That counts for 30 s while the change feed is
  * followed, and else for 0.25 s. Changes are noted by hash, in a table of fixed size: a collision costs a call, and a change that
@@ -19,12 +20,15 @@ final class Freshness {
     private static final long WITH_FEED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final AtomicLongArray changedAt = new AtomicLongArray(STRIPES);
+    private final MountClock clock;
     private final boolean immutable;
-    private volatile long allChangedAt = System.nanoTime();
+    private volatile long allChangedAt;
     private volatile long feedSince = Long.MAX_VALUE;
     private volatile long feedUntil;
 
-    Freshness(boolean immutable) {
+    Freshness(MountClock clock, boolean immutable) {
+        this.clock = clock;
+        this.allChangedAt = clock.nanos();
         this.immutable = immutable;
     }
 
@@ -41,7 +45,7 @@ final class Freshness {
     }
 
     boolean isFresh(int stripe, long askedAt, boolean isInFeed) {
-        long now = System.nanoTime();
+        long now = clock.nanos();
         if (askedAt <= changedAt.get(stripe) || askedAt <= allChangedAt || askedAt > now) {
             return false;
         }
@@ -50,26 +54,26 @@ final class Freshness {
     }
 
     void changed(int stripe) {
-        changedAt.accumulateAndGet(stripe, System.nanoTime(), Math::max);
+        changedAt.accumulateAndGet(stripe, clock.nanos(), Math::max);
     }
 
     /** Notes a change by this mount. Returns the time at which its answer counts as asked: after it, unless another change came between. */
     long changedHere(int stripe, long askedAt) {
-        long now = System.nanoTime();
+        long now = clock.nanos();
         return changedAt.getAndAccumulate(stripe, now, Math::max) < askedAt ? now + 1 : askedAt;
     }
 
     void allChanged() {
-        allChangedAt = System.nanoTime();
+        allChangedAt = clock.nanos();
     }
 
     /** The feed will report all changes from now on. */
     void feedStarts() {
-        feedSince = System.nanoTime();
+        feedSince = clock.nanos();
     }
 
     /** The feed is expected to report within a time. */
     void feedLives(Duration time) {
-        feedUntil = System.nanoTime() + time.toNanos();
+        feedUntil = clock.nanos() + time.toNanos();
     }
 }

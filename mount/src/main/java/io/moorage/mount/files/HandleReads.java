@@ -122,9 +122,9 @@ final class HandleReads {
                 .setFile(inodes.ref(inode.id()))
                 .setOffset(offset)
                 .setLength(length);
-        long askedAt = System.nanoTime();
+        long askedAt = mount.clock().nanos();
         return mount.client().call(waiter, MountRequest.newBuilder().setRead(call), null, (response, body) -> {
-            inode.observe(Stat.of(response.getFile()), askedAt, System.nanoTime());
+            inode.observe(Stat.of(response.getFile()), askedAt, mount.clock().nanos());
             receiver.receive(response, body);
         });
     }

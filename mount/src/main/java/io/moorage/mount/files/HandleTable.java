@@ -32,6 +32,10 @@ final class HandleTable {
     private static final long WRITABLE = 1;
     /** The lease under which the file was locked is lost. All further calls fail. */
     private static final long FENCED = 2;
+    /** Opened with O_DIRECT. */
+    private static final long DIRECT = 4;
+    /** A write that may have bypassed the page cache has failed, and the kernel may be about to truncate the file. */
+    private static final long WRITE_FAILED = 8;
 
     /** An open file description. Its number consists of the id of the call that opened it, and its slot. */
     static final class Handle {
@@ -72,7 +76,7 @@ final class HandleTable {
         Inode inode = inodes.pin(slots.get(slot, FILE_ID));
         inode.countOpens(1);
         boolean writable = (slots.get(slot, FLAGS) & WRITABLE) != 0;
-        Handle handle = new Handle(slots.key(slot), inode, writable, new ReadAhead(budget.segments()));
+        Handle handle = new Handle(slots.key(slot), inode, writable, new ReadAhead(budget.segments(), budget.clock()));
         handles.put(handle.number, handle);
         budget.openFiles().incrementAndGet();
         return handle;
@@ -84,7 +88,7 @@ final class HandleTable {
         }
     }
 
-    synchronized Handle open(Caller caller, long fileId, boolean writable) {
+    synchronized Handle open(Caller caller, long fileId, VolumeFiles.Access access) {
         long prefix = caller.id() << SLOT_BITS;
         if (caller.isResent()) {
             for (Handle handle : handles.values()) {
@@ -96,7 +100,7 @@ final class HandleTable {
         requireRoom();
         int slot = slots.allocate();
         slots.put(slot, FILE_ID, fileId);
-        slots.put(slot, FLAGS, writable ? WRITABLE : 0);
+        slots.put(slot, FLAGS, (access.writable() ? WRITABLE : 0) | (access.direct() ? DIRECT : 0));
         slots.put(slot, WRITE_ERROR, 0);
         slots.put(slot, SYNC_ERROR, 0);
         slots.publish(slot, prefix | slot);
@@ -146,6 +150,17 @@ final class HandleTable {
                 slots.put(handle.slot(), FLAGS, slots.get(handle.slot(), FLAGS) | FENCED);
             }
         }
+    }
+
+    synchronized boolean isDirect(Handle handle) {
+        return (slots.get(handle.slot(), FLAGS) & DIRECT) != 0;
+    }
+
+    /** Notes whether a direct write has failed since the last fsync or truncation. Returns the former value. */
+    synchronized boolean setWriteFailed(Handle handle, boolean failed) {
+        long flags = slots.get(handle.slot(), FLAGS);
+        slots.put(handle.slot(), FLAGS, failed ? flags | WRITE_FAILED : flags & ~WRITE_FAILED);
+        return (flags & WRITE_FAILED) != 0;
     }
 
     synchronized void checkNotFenced(Handle handle) {

@@ -1,5 +1,6 @@
 package io.moorage.mount.files;
 
+import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.Waiter;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a daemon knows about a file, and what it has told the kernel. All of it can be asked for again, so none of it is stored. Times are
- * of System.nanoTime(). Thread-safe; under its lock it calls only the kernel, which does not wait.
+ * of {@link MountClock#nanos}. Thread-safe; under its lock it calls only the kernel, which does not wait.
  *
  * <p><b>The page cache.</b> The daemon cannot drop the kernel's pages (see {@code FuseDevice.expireAttributes}). The kernel drops them
  * itself when a file is opened, unless the daemon objects, and when the modification time changes, which it checks before each read. For
@@ -31,12 +32,16 @@ public final class Inode {
     /** How long the kernel may use a name: its timeout, and some time for the reply to arrive. */
     private static final long NAME_LIFETIME_NANOS = TimeUnit.MILLISECONDS.toNanos(1100);
 
-    private static final long OVERTAKING_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** How long a request and its reply may be under way, so that the kernel ignores the reply. */
+    static final long OVERTAKING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Shifts change only the lowest nine bits, which keeps the nanoseconds below a second. */
     private static final int SHIFTS = 511;
 
+    final KernelSize kernelSize;
+
     private final long id;
+    private final MountClock clock;
     private @Nullable Stat stat;
     /** The stat was true at some moment after this time. */
     private long askedAt;
@@ -51,7 +56,7 @@ public final class Inode {
     private boolean shiftMayBeUnderWay;
 
     private boolean kernelMayCache = true;
-    private long expiredAt = System.nanoTime() - OVERTAKING_NANOS;
+    private long expiredAt;
 
     /** A stat that was asked for until this time may be wrong. */
     private long outdatedAt = Long.MIN_VALUE;
@@ -65,14 +70,20 @@ public final class Inode {
     /** 0 if this daemon has not told the kernel any name. */
     private long namedAt;
 
+    /** The version that the file has if only this mount has changed it since it was opened; 0 if that is not known. */
+    private long ownVersion;
+
     private int opens;
     private int removalsInFlight;
     private boolean removedHere;
     /** The cluster may keep the file for this mount, although it has no name. */
     private boolean kept;
 
-    Inode(long id) {
+    Inode(long id, MountClock clock) {
         this.id = id;
+        this.clock = clock;
+        this.kernelSize = new KernelSize(clock);
+        this.expiredAt = clock.nanos() - OVERTAKING_NANOS;
     }
 
     public long id() {
@@ -108,8 +119,18 @@ public final class Inode {
         return generation;
     }
 
-    synchronized void written() {
+    synchronized void written(long end) {
         generation++;
+        kernelSize.written(end);
+    }
+
+    /** Notes a commit of this mount. */
+    synchronized void committed(long previousVersion, long version) {
+        ownVersion = ownVersion == previousVersion ? version : ownVersion;
+    }
+
+    synchronized boolean isOwnVersion(long version) {
+        return version == ownVersion;
     }
 
     /** Returns the committed attributes for a reply. A reader is a call on an open file, before which the kernel checks its pages. */
@@ -122,12 +143,12 @@ public final class Inode {
                 shiftedVersion = shown.version();
                 shift = shift % SHIFTS + 1;
             }
-            if (System.nanoTime() - expiredAt >= OVERTAKING_NANOS) {
+            if (clock.nanos() - expiredAt >= OVERTAKING_NANOS) {
                 pagesVersion = shown.version();
             }
             shown = shown.with(shown.modifiedNanos() ^ shift, shown.unlinked());
         }
-        boolean cacheable = !pagesMayBeOld && askedAt > outdatedAt;
+        boolean cacheable = kernelSize.shown(shown.size()) && !pagesMayBeOld && askedAt > outdatedAt;
         kernelMayCache |= cacheable;
         shiftMayBeUnderWay = toReader ? pagesMayBeOld : shiftMayBeUnderWay;
         return new Shown(shown, cacheable);
@@ -142,7 +163,8 @@ public final class Inode {
     synchronized void expireInKernel(LongConsumer expireAttributes) {
         if (kernelMayCache) {
             kernelMayCache = false;
-            expiredAt = System.nanoTime();
+            expiredAt = clock.nanos();
+            kernelSize.overtaken();
             if (shiftMayBeUnderWay) {
                 pagesVersion = -1;
             }
@@ -162,6 +184,7 @@ public final class Inode {
     synchronized boolean keepPages() {
         boolean current = hasPages();
         pagesVersion = stat().version();
+        ownVersion = opens == 1 ? pagesVersion : ownVersion;
         shiftMayBeUnderWay &= current;
         return current;
     }
@@ -173,19 +196,19 @@ public final class Inode {
     synchronized void named(int hashOfKey, int hashOfLink) {
         keyHash = hashOfKey;
         linkHash = hashOfLink;
-        namedAt = System.nanoTime();
+        namedAt = clock.nanos();
     }
 
     /** Renews the time of the kernel's cached directory entry. Returns false if the last entry had another name. */
     synchronized boolean namedAgain(int hashOfLink) {
         boolean same = namedAt != 0 && linkHash == hashOfLink;
-        namedAt = same ? System.nanoTime() : namedAt;
+        namedAt = same ? clock.nanos() : namedAt;
         return same;
     }
 
     /** Returns how long the kernel may still know the file by another name, in milliseconds. */
     synchronized long otherNameLastsMs(int hashOfLink) {
-        long left = namedAt + NAME_LIFETIME_NANOS - System.nanoTime();
+        long left = namedAt + NAME_LIFETIME_NANOS - clock.nanos();
         return namedAt == 0 || linkHash == hashOfLink || left <= 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(left) + 1;
     }
 
@@ -195,12 +218,17 @@ public final class Inode {
      */
     synchronized Predicate<String> expectedKey(long since) {
         if (namedAt == 0) {
-            namedAt = System.nanoTime() - NAME_LIFETIME_NANOS;
+            namedAt = clock.nanos() - NAME_LIFETIME_NANOS;
             return key -> false;
         }
         int expected = keyHash;
-        boolean inUse = namedAt > since && System.nanoTime() - namedAt < NAME_LIFETIME_NANOS;
+        boolean inUse = namedAt > since && clock.nanos() - namedAt < NAME_LIFETIME_NANOS;
         return key -> !inUse || key.hashCode() == expected;
+    }
+
+    /** Whether this daemon has told the kernel a name of the file. */
+    synchronized boolean hasName() {
+        return linkHash != 0 || keyHash != 0;
     }
 
     /** Whether the kernel has been told this key, as by a rename of this mount that overtook an open. */
@@ -230,6 +258,7 @@ public final class Inode {
     }
 
     synchronized void awaitRemovals(Waiter waiter) {
+        waiter.waitsFor("the removal of the file");
         waiter.await(this, () -> removalsInFlight == 0);
     }
 

@@ -51,7 +51,7 @@ final class Inodes implements Closeable {
     }
 
     private Inode cached(long id) {
-        return cache.inodes.get(new MetadataCache.FileKey(token, id), key -> new Inode(id));
+        return cache.inodes.get(new MetadataCache.FileKey(token, id), key -> new Inode(id, mount.clock()));
     }
 
     Inode pin(long id) {
@@ -98,17 +98,24 @@ final class Inodes implements Closeable {
 
     Inode observe(Stat stat, long askedAt) {
         Inode inode = get(stat.id());
-        inode.observe(stat, askedAt, System.nanoTime());
+        inode.observe(stat, askedAt, mount.clock().nanos());
         return inode;
     }
 
     /** Sends the change of a system call, and takes in the answer. */
     MountResponse change(Caller caller, MountRequest.Builder request, MountClient.@Nullable Payload payload) {
         long session = mount.lease().open(caller);
-        long askedAt = System.nanoTime();
+        long askedAt = mount.clock().nanos();
         MountResponse response = mount.lease().change(caller, session, caller.changeId(), request, payload);
         observeChange(response, askedAt);
         return response;
+    }
+
+    /** As {@link #change}, for a change that a later daemon may repeat without harm. It leaves the key of the call unused. */
+    void changeRepeatably(Waiter waiter, MountRequest.Builder request) {
+        long session = mount.lease().open(waiter);
+        long askedAt = mount.clock().nanos();
+        observeChange(mount.lease().change(waiter, session, request), askedAt);
     }
 
     /** Takes in the answer to a change by this mount. */
@@ -123,6 +130,9 @@ final class Inodes implements Closeable {
         Stat stat = Stat.of(file);
         long countsAsAsked = freshness.changedHere(Freshness.ofFile(stat.id()), askedAt);
         Inode inode = observe(stat, askedAt);
+        if (file.getPreviousVersion() != 0) {
+            inode.committed(file.getPreviousVersion(), file.getVersion());
+        }
         if (inode.stat().equals(stat)) {
             inode.observe(stat, countsAsAsked, countsAsAsked);
         }
@@ -143,19 +153,19 @@ final class Inodes implements Closeable {
 
     /** Asks the cluster, whatever is cached. */
     MountedFile ask(Waiter waiter, Inode inode) {
-        long askedAt = System.nanoTime();
+        long askedAt = mount.clock().nanos();
         MountedFile file = mount.client()
                 .call(
                         waiter,
                         MountRequest.newBuilder().setStat(StatCall.newBuilder().setFile(ref(inode.id()))))
                 .getFile();
-        inode.observe(Stat.of(file), askedAt, System.nanoTime());
+        inode.observe(Stat.of(file), askedAt, mount.clock().nanos());
         return file;
     }
 
     /** Makes daemon and kernel ask again for a file. */
     void expire(long id) {
-        long now = System.nanoTime();
+        long now = mount.clock().nanos();
         freshness.changed(Freshness.ofFile(id));
         Pinned open = pinned.get(id);
         Inode inode = open != null ? open.inode() : cache.inodes.getIfPresent(new MetadataCache.FileKey(token, id));

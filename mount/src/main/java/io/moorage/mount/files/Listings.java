@@ -85,7 +85,7 @@ public final class Listings {
                 .setAfterBytes(ByteString.copyFrom(header.slice(12, header.getInt(8))))
                 .setLimit(PAGE_ENTRIES);
         long position = Math.max(header.getLong(0), FIRST_OFFSET);
-        long askedAt = System.nanoTime();
+        long askedAt = mount.clock().nanos();
         mount.client().call(waiter, MountRequest.newBuilder().setList(call), null, (response, body) -> {
             ByteBuffer page = encode(response.getFilesList(), askedAt);
             header.clear().putLong(position + page.remaining());

@@ -5,6 +5,7 @@ import io.moorage.mount.control.MountFacts;
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.remote.ChangeIds;
 import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.MountLease;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.mount.state.MountCounters;
@@ -33,6 +34,14 @@ public record MountContext(
         Waiter background,
         LongConsumer expireAttributes,
         Consumer<String> warnings) {
+    public MountClock clock() {
+        return budget.clock();
+    }
+
+    public boolean isReadOnly() {
+        return settings.readOnly() || !facts.readOnlyReason().isEmpty();
+    }
+
     /** Whether an earlier state is mounted, which never changes. */
     public boolean isImmutable() {
         return facts.stateVersion() != 0;

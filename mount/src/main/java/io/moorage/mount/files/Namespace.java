@@ -16,8 +16,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Looks up, creates, removes and renames files. Each change is one call, and durable when it returns. That a name does not exist is never
- * taken from a cache, so that a file can be opened as soon as another mount has created it. Thread-safe.
+ * Looks up, creates, removes and renames files. Each change is one call, and durable when it returns. Thread-safe.
+ *
+ * <p>That a name does not exist is never taken from a cache, so that a file can be opened as soon as another mount has created it. That it
+ * exists is cached only by mounts that cannot write. The kernel fails an exclusive create, a mkdir or a rename with EEXIST by itself if its
+ * lookup finds the name, and a lookup does not tell what it is for.
  */
 @NullMarked
 public final class Namespace {
@@ -37,9 +40,11 @@ public final class Namespace {
         this.background = background;
     }
 
-    public Inode lookup(Waiter waiter, long directory, String name) {
+    Inode lookup(Waiter waiter, long directory, String name) {
         MetadataCache.Named named = inodes.named(directory, name);
-        if (named != null && freshness.isFresh(Freshness.ofName(directory, name), named.askedAt())) {
+        if (named != null
+                && mount.isReadOnly()
+                && freshness.isFresh(Freshness.ofName(directory, name), named.askedAt())) {
             Inode inode = inodes.get(named.id());
             if (inodes.isFresh(inode) && inode.namedAgain(Inode.linkHash(directory, name))) {
                 return inode;
@@ -47,7 +52,7 @@ public final class Namespace {
         }
         LookupCall.Builder call =
                 LookupCall.newBuilder().setDirectory(inodes.ref(directory)).setName(name);
-        long askedAt = System.nanoTime();
+        long askedAt = mount.clock().nanos();
         MountedFile file;
         try {
             file = mount.client()
@@ -75,13 +80,14 @@ public final class Namespace {
         if (waitMs > 0) {
             // The old name must not be confirmed from the cache meanwhile.
             freshness.allChanged();
+            waiter.waitsFor("the kernel to forget the former name of the file");
             waiter.sleep(waitMs);
         }
         return waitMs > 0;
     }
 
     public Inode create(Caller caller, CreateCall.Builder call) {
-        long askedAt = System.nanoTime();
+        long askedAt = mount.clock().nanos();
         MountResponse response = change(caller, MountRequest.newBuilder().setCreate(call));
         return added(call.getDirectoryId(), call.getName(), response.getFile(), askedAt);
     }
@@ -97,7 +103,7 @@ public final class Namespace {
     }
 
     public void move(Caller caller, MoveCall.Builder call) {
-        long askedAt = System.nanoTime();
+        long askedAt = mount.clock().nanos();
         MountResponse response = replacing(
                 caller,
                 call.getToDirectoryId(),
@@ -105,7 +111,7 @@ public final class Namespace {
                 keep -> change(caller, MountRequest.newBuilder().setMove(call.setKeepFileId(keep))));
         freshness.changed(Freshness.ofName(call.getFromDirectoryId(), call.getFromName()));
         if (Stat.of(response.getFile()).type() == Stat.DIRECTORY) {
-            treeMovedAt = System.nanoTime();
+            treeMovedAt = mount.clock().nanos();
             freshness.allChanged();
         }
         awaitOtherName(
@@ -150,8 +156,8 @@ public final class Namespace {
 
     private Inode added(long directory, String name, MountedFile file, long askedAt) {
         Inode inode = inodes.observe(Stat.of(file), askedAt);
-        long countsAsAsked = freshness.changedHere(Freshness.ofName(directory, name), askedAt);
-        inodes.name(directory, name, inode, file.getKey().hashCode(), countsAsAsked);
+        freshness.changed(Freshness.ofName(directory, name));
+        inodes.name(directory, name, inode, file.getKey().hashCode(), askedAt);
         return inode;
     }
 

@@ -2,6 +2,7 @@ package io.moorage.mount.files;
 
 import io.moorage.mount.budget.BufferPool;
 import io.moorage.mount.budget.DaemonBudget;
+import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.StoreLimits;
 import java.nio.ByteBuffer;
@@ -46,19 +47,21 @@ final class ReadAhead {
     }
 
     private final BufferPool pool;
+    private final MountClock clock;
     private final List<Segment> segments = new ArrayList<>(0);
     private long expectedOffset;
     private long runBytes;
     private long usedAt;
 
-    ReadAhead(BufferPool pool) {
+    ReadAhead(BufferPool pool, MountClock clock) {
+        this.clock = clock;
         this.pool = pool;
     }
 
     /** Returns a segment for the start of the file, which the caller fills and ends; null if no buffer is free. */
     synchronized @Nullable Segment startWith(int length, long generation) {
         clear();
-        usedAt = System.nanoTime();
+        usedAt = clock.nanos();
         return add(0, length, generation, RESERVED_BUFFERS);
     }
 
@@ -88,7 +91,7 @@ final class ReadAhead {
 
     /** Starts the fetches that are due. Returns claims that cover a range, or none. */
     private synchronized List<Segment.Claim> plan(Source source, long generation, long size, long offset, long end) {
-        usedAt = System.nanoTime();
+        usedAt = clock.nanos();
         boolean inSegments = !segments.isEmpty()
                 && offset >= segments.get(0).offset
                 && offset < Math.min(fetchedUpTo(), expectedOffset + LEAD_BYTES);
@@ -140,14 +143,14 @@ final class ReadAhead {
         if (buffer == null) {
             return null;
         }
-        Segment segment = new Segment(offset, length, generation, pool, buffer);
+        Segment segment = new Segment(offset, length, generation, pool, buffer, clock);
         segments.add(segment);
         return segment;
     }
 
     /** Frees the buffers of a reader that has paused. */
     synchronized void clearIfIdle() {
-        if (!segments.isEmpty() && System.nanoTime() - usedAt > MAX_IDLE_NANOS) {
+        if (!segments.isEmpty() && clock.nanos() - usedAt > MAX_IDLE_NANOS) {
             clear();
         }
     }

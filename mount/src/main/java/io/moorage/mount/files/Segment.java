@@ -3,6 +3,7 @@ package io.moorage.mount.files;
 import io.moorage.mount.budget.BufferPool;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.Waiter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,6 +35,7 @@ final class Segment implements Waiter {
         /** Waits for the bytes, and adds them to a list. Returns false if the fetch has ended without them. */
         boolean await(Waiter waiter, List<ByteBuffer> parts) {
             synchronized (Segment.this) {
+                waiter.waitsFor("bytes that are being read ahead");
                 waiter.await(Segment.this, () -> ended || filledUpTo >= to);
                 if (filledUpTo < to) {
                     return false;
@@ -60,6 +62,7 @@ final class Segment implements Waiter {
 
     private final BufferPool pool;
     private final ByteBuffer ring;
+    private final MountClock clock;
     private final List<Claim> claims = new ArrayList<>(2);
     private long filledUpTo;
 
@@ -75,7 +78,8 @@ final class Segment implements Waiter {
     private boolean released;
 
     /** Gives the buffer back to the pool after {@link #end}, {@link #drop} and the last claim. */
-    Segment(long offset, int length, long generation, BufferPool pool, ByteBuffer ring) {
+    Segment(long offset, int length, long generation, BufferPool pool, ByteBuffer ring, MountClock clock) {
+        this.clock = clock;
         this.offset = offset;
         this.length = length;
         this.generation = generation;
@@ -88,6 +92,11 @@ final class Segment implements Waiter {
 
     long limit() {
         return offset + length;
+    }
+
+    @Override
+    public MountClock clock() {
+        return clock;
     }
 
     @Override

@@ -24,6 +24,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The file has a header, and then a record for each write: the kernel's request id, offset, time, length, bytes. A record that is cut
  * short was never acknowledged. The header gets the idempotency key before the batch is first sent.
+ *
+ * <p>Before each write stands a <i>checksum record</i>: one without bytes, whose negative offset holds the length and the CRC-32C of the
+ * write. Daemons that know no checksums read it as an empty write, and their own writes have none.
  */
 @NullMarked
 final class SpooledBatch implements MountClient.Payload {
@@ -44,6 +48,7 @@ final class SpooledBatch implements MountClient.Payload {
     private static final int MAX_WRITES = 8192;
     private static final int HEADER_BYTES = 32;
     private static final int RECORD_BYTES = 28;
+    private static final int VERIFIED_BYTES = 64 * 1024;
 
     /** Batches and writes count as at least this large, which bounds descriptors and heap by the size of the spool. */
     private static final int MIN_BATCH_COST = 256 * 1024;
@@ -55,7 +60,7 @@ final class SpooledBatch implements MountClient.Payload {
     private final long number;
     private final long fileId;
     private final boolean append;
-    private final long createdAt = System.nanoTime();
+    private final long createdAt;
     /** Maps each range of the mounted file to its position in the spool minus its offset, which stays true when the range is cut. */
     private final RangeMap<Long, Long> pieces = TreeRangeMap.create();
     /** The same ranges, with neighbours joined. */
@@ -72,8 +77,11 @@ final class SpooledBatch implements MountClient.Payload {
     private long end;
     private Instant modified = Instant.EPOCH;
     private boolean sealed;
+    private boolean damaged;
+    private boolean hasChecksums;
 
-    private SpooledBatch(Path path, FileChannel file, long fileId, long session, boolean append) {
+    private SpooledBatch(Path path, FileChannel file, long fileId, long session, boolean append, long now) {
+        this.createdAt = now;
         this.path = path;
         this.file = file;
         this.number = Long.parseLong(path.getFileName().toString());
@@ -83,35 +91,99 @@ final class SpooledBatch implements MountClient.Payload {
     }
 
     /** Creates a batch whose bytes go to their offsets, or to the end of the file. Numbers order the batches of a mount. */
-    static SpooledBatch create(Path directory, long number, long fileId, long session, boolean append)
+    static SpooledBatch create(Path directory, long number, long fileId, long session, boolean append, long now)
             throws IOException {
         Path path = directory.resolve(Long.toString(number));
         FileChannel file = FileChannel.open(
                 path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
-        return new SpooledBatch(path, file, fileId, session, append);
+        return new SpooledBatch(path, file, fileId, session, append, now);
     }
 
     /** Reads the batch of an earlier daemon, and seals it. Deletes it and returns null if it has no whole write. */
-    static @Nullable SpooledBatch recover(Path path) throws IOException {
+    static @Nullable SpooledBatch recover(Path path, long now) throws IOException {
         FileChannel file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
         file.read(header, 0);
-        SpooledBatch batch = new SpooledBatch(path, file, header.getLong(0), header.getLong(8), header.getInt(28) != 0);
+        SpooledBatch batch =
+                new SpooledBatch(path, file, header.getLong(0), header.getLong(8), header.getInt(28) != 0, now);
         batch.sequence = header.getLong(16);
         batch.lane = header.getInt(24);
         batch.sealed = true;
         batch.fileLength = HEADER_BYTES;
-        ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES);
-        while (file.read(record.clear(), batch.fileLength) == RECORD_BYTES
-                && batch.fileLength + RECORD_BYTES + record.getInt(24) <= file.size()) {
-            batch.index(record.flip());
-        }
-        if (batch.writes == 0) {
+        batch.indexAll();
+        if (batch.writes == 0 && !batch.damaged) {
             batch.delete();
             batch.close();
             return null;
         }
         return batch;
+    }
+
+    /** Reads up to the end of the file, a write that is cut short, or a record that makes no sense. */
+    private void indexAll() throws IOException {
+        ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES);
+        long announced = 0;
+        for (long at = fileLength; file.read(record.clear(), at) == RECORD_BYTES; ) {
+            long offset = record.getLong(8);
+            int length = record.getInt(24);
+            at += RECORD_BYTES;
+            if (offset < 0 && length == 0 && announced == 0) {
+                announced = offset;
+                continue;
+            }
+            damaged = length <= 0
+                    || length > MAX_BYTES
+                    || offset < 0
+                    || offset + length < 0
+                    || (announced != 0 && length != lengthIn(announced));
+            if (damaged || at + length > file.size()) {
+                return;
+            }
+            fileLength = at - RECORD_BYTES;
+            index(record.flip());
+            at += length;
+            announced = 0;
+        }
+    }
+
+    private static int lengthIn(long checksum) {
+        return (int) (checksum >>> Integer.SIZE) & Integer.MAX_VALUE;
+    }
+
+    /** Begins the checksum of a write, which also covers the file that it is for. */
+    private CRC32C checksumOf(ByteBuffer record) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(ByteBuffer.allocate(Long.BYTES).putLong(0, append ? -fileId : fileId));
+        checksum.update(record.slice(0, RECORD_BYTES));
+        return checksum;
+    }
+
+    /** Reads all writes, and fails if one differs from what was accepted. */
+    void verify() throws IOException {
+        ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES);
+        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(fileLength, VERIFIED_BYTES));
+        long announced = 0;
+        int verified = 0;
+        for (long at = HEADER_BYTES; !damaged && at < fileLength; ) {
+            at += read(record.clear(), at, RECORD_BYTES);
+            int length = record.getInt(24);
+            damaged = length < 0 || at + length > fileLength;
+            if (length == 0) {
+                announced = record.getLong(8);
+            } else if (!damaged) {
+                CRC32C checksum = checksumOf(record);
+                for (long end = at + length; at < end; checksum.update(buffer.flip())) {
+                    at += read(buffer.clear(), at, (int) Math.min(buffer.capacity(), end - at));
+                }
+                damaged = announced == 0 ? hasChecksums : (int) announced != (int) checksum.getValue();
+                hasChecksums |= announced != 0;
+                announced = 0;
+                verified++;
+            }
+        }
+        if (damaged || verified != writes) {
+            throw new IOException(path + " differs from what was written to it; check the disk of the state directory");
+        }
     }
 
     private ByteBuffer header() {
@@ -134,7 +206,13 @@ final class SpooledBatch implements MountClient.Payload {
         ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES);
         record.putLong(requestId).putLong(offset);
         record.putLong(ChronoUnit.NANOS.between(Instant.EPOCH, time)).putInt(data.remaining());
-        ByteBuffer[] parts = {writes == 0 ? header() : ByteBuffer.allocate(0), record.flip(), data};
+        CRC32C checksum = checksumOf(record);
+        checksum.update(data.duplicate());
+        ByteBuffer announcement = ByteBuffer.allocate(RECORD_BYTES)
+                .putLong(0, lastRequest)
+                .putLong(8, Long.MIN_VALUE | ((long) data.remaining() << Integer.SIZE) | checksum.getValue())
+                .putLong(16, record.getLong(16));
+        ByteBuffer[] parts = {writes == 0 ? header() : ByteBuffer.allocate(0), announcement, record.flip(), data};
         try {
             while (data.hasRemaining()) {
                 file.write(parts);
@@ -143,7 +221,8 @@ final class SpooledBatch implements MountClient.Payload {
             sealed = true;
             throw e;
         }
-        fileLength = Math.max(fileLength, HEADER_BYTES);
+        fileLength = Math.max(fileLength, HEADER_BYTES) + RECORD_BYTES;
+        hasChecksums = true;
         index(record.rewind());
     }
 

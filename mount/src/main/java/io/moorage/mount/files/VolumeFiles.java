@@ -10,6 +10,7 @@ import io.moorage.protocol.v1.RangeLock;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.NullMarked;
 public final class VolumeFiles implements Closeable {
     private static final int MAX_BACKGROUND_CALLS = 4;
 
+    /** How a file is opened. Direct stands for O_DIRECT. */
+    public record Access(boolean writable, boolean direct) {}
+
     /** A new handle, and whether the pages that the kernel has of its file are current. */
     public record Opened(Inode inode, long handle, boolean keepsPages) {}
 
@@ -34,25 +38,29 @@ public final class VolumeFiles implements Closeable {
     private final Inodes inodes;
     private final HandleTable openFiles;
     private final WriteBack writeBack;
+    private final SizeProbes probes;
     private final HandleReads reads;
     private final FileLocks locks;
     private final FileChanges changes;
     private final Namespace namespace;
     private final Listings listings;
+    private final FeedFollower feed;
 
-    /** Reads what an earlier daemon has left in the mount's directory. Calls nothing before {@link #start}. */
+    /** Reads what an earlier daemon has left in the mount's directory. Calls nothing before the first {@link #tick}. */
     public VolumeFiles(MountContext mount, MetadataCache cache) throws IOException {
         this.mount = mount;
         Executor background = mount.budget().newShare(MAX_BACKGROUND_CALLS);
-        freshness = new Freshness(mount.isImmutable());
+        freshness = new Freshness(mount.clock(), mount.isImmutable());
         inodes = new Inodes(mount, cache, freshness);
         openFiles = new HandleTable(mount, inodes);
         writeBack = new WriteBack(mount, inodes, openFiles);
+        probes = new SizeProbes(mount, inodes, writeBack);
         reads = new HandleReads(mount, inodes, writeBack);
         locks = new FileLocks(mount, inodes, openFiles, writeBack, background);
-        changes = new FileChanges(inodes, writeBack);
+        changes = new FileChanges(mount.clock(), inodes, openFiles, writeBack);
         namespace = new Namespace(mount, inodes, freshness, openFiles, background);
         listings = new Listings(mount, inodes, freshness);
+        feed = new FeedFollower(mount, freshness, inodes);
         mount.lease().onLoss(() -> {
             locks.loseAll();
             // The daemon does not know which files have locks that stay in the kernel.
@@ -60,15 +68,13 @@ public final class VolumeFiles implements Closeable {
         });
     }
 
-    public void start() {
-        if (!mount.isImmutable()) {
-            mount.budget().threads().execute(new FeedFollower(mount, freshness, inodes));
-        }
-    }
-
     /** Must be called a few times a second. */
     public void tick() {
+        if (!mount.isImmutable()) {
+            feed.tick();
+        }
         writeBack.tick();
+        probes.tick();
         locks.tick();
         openFiles.all().forEach(handle -> handle.readAhead.clearIfIdle());
     }
@@ -88,6 +94,15 @@ public final class VolumeFiles implements Closeable {
     /** After ESTALE the kernel looks its path up again, once. These lookups must reach the cluster. */
     public void distrustCaches() {
         freshness.allChanged();
+        probes.expectRetry();
+    }
+
+    /** Returns the attributes of the file that has a name. */
+    public Inode.Shown lookup(Waiter waiter, long directory, String name) {
+        long arrivedAt = mount.clock().nanos();
+        Inode inode = namespace.lookup(waiter, directory, name);
+        probes.lookedUp(waiter, inode, arrivedAt);
+        return show(inode, false);
     }
 
     /** Returns the attributes of a file for the kernel, with its unsent writes. */
@@ -95,12 +110,24 @@ public final class VolumeFiles implements Closeable {
         return inode.show(writeBack.effectOn(inode.id()), toReader);
     }
 
+    /** As {@link #show}, for the reply to a change of the attributes. */
+    public Inode.Shown showChanged(Inode inode) {
+        Inode.Shown shown = show(inode, false);
+        inode.kernelSize.set(shown.stat().size());
+        return shown;
+    }
+
     /** As {@link #show}, but fresh. A FIFO or a working directory that this mount has removed keeps its last attributes. */
     public Inode.Shown stat(Waiter waiter, long fileId, boolean toReader) {
+        Inode inode = inodes.get(fileId);
         try {
-            return show(inodes.current(waiter, fileId), toReader);
+            boolean isRefreshed =
+                    !toReader && probes.refresh(waiter, inode, mount.clock().nanos());
+            if (!isRefreshed && !inodes.isFresh(inode)) {
+                inodes.ask(waiter, inode);
+            }
+            return show(inode, toReader);
         } catch (Errno e) {
-            Inode inode = inodes.get(fileId);
             Stat last = inode.statIfKnown();
             if (e.number() == Errno.ESTALE && last != null && inode.wasRemovedHere() && !inode.isOpen()) {
                 return new Inode.Shown(last.with(last.modifiedNanos(), true), false);
@@ -120,24 +147,27 @@ public final class VolumeFiles implements Closeable {
                 : inodes.ask(waiter, inode).getPosix().getAttributesList();
     }
 
-    public Opened create(Caller caller, CreateCall.Builder call, boolean writable) {
+    public Opened create(Caller caller, CreateCall.Builder call, Access access) {
         openFiles.requireRoom();
         Inode inode = namespace.create(caller, call);
-        return new Opened(inode, openFiles.open(caller, inode.id(), writable).number, inode.keepPages());
+        return new Opened(inode, openFiles.open(caller, inode.id(), access).number, inode.keepPages());
     }
 
-    /** Fails with ESTALE if the name by which the kernel found the file may belong to another one by now. */
-    public Opened open(Caller caller, long fileId, boolean writable) {
-        if (writable) {
+    /** Fails with ESTALE if the name by which the kernel found the file may belong to another one by now, or if the kernel has an outdated size. */
+    public Opened open(Caller caller, long fileId, Access access) {
+        boolean isRetry = probes.mayBeInheritedRetry() && !inodes.get(fileId).hasName();
+        if (access.writable()) {
             mount.lease().open(caller);
         }
-        HandleTable.Handle handle = openFiles.open(caller, fileId, writable);
+        HandleTable.Handle handle = openFiles.open(caller, fileId, access);
         Inode inode = handle.inode;
         try {
             Predicate<String> isExpected = namespace.expectedKey(inode);
             inode.awaitRemovals(caller);
             MountedFile file = reads.askAtOpen(caller, handle);
-            if (!file.getUnlinked() && !isExpected.test(file.getKey()) && !inode.isNamed(file.getKey())) {
+            boolean isRenamed = !file.getUnlinked() && !isExpected.test(file.getKey()) && !inode.isNamed(file.getKey());
+            if (!isRetry && (isRenamed || !probes.kernelHasSize(inode))) {
+                probes.probe(inode);
                 throw new Errno(Errno.ESTALE);
             }
         } catch (RuntimeException e) {
@@ -152,7 +182,14 @@ public final class VolumeFiles implements Closeable {
 
     /** Passes the bytes of a range to {@code reply}, in direct buffers; fewer at the end of the file. */
     public void read(Caller caller, long handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
-        reads.read(caller, usable(handle), offset, length, reply);
+        HandleTable.Handle open = usable(handle);
+        reads.read(caller, open, offset, length, parts -> {
+            long count = parts.stream().mapToLong(ByteBuffer::remaining).sum();
+            if (count < length) {
+                open.inode.kernelSize.readEnded(offset + count);
+            }
+            reply.accept(parts);
+        });
     }
 
     /** Whether an earlier daemon has spooled a write without noting that. */
@@ -179,6 +216,23 @@ public final class VolumeFiles implements Closeable {
             }
             handle.impatient = true;
         }
+    }
+
+    /** Must come before the error of a write that may have bypassed the page cache. */
+    public void directWriteFailed(long number) {
+        HandleTable.Handle handle = openFiles.find(number);
+        if (handle != null) {
+            openFiles.setWriteFailed(handle, true);
+            handle.inode.kernelSize.writeFailed();
+        }
+    }
+
+    /** For fsync(2), before which the kernel has finished its writes and what it does after a failed one. */
+    public void syncAll(Caller caller, long number) {
+        HandleTable.Handle handle = openFiles.get(number);
+        openFiles.setWriteFailed(handle, false);
+        handle.inode.kernelSize.synced();
+        sync(caller, number);
     }
 
     public void sync(Caller caller, long number) {
@@ -241,6 +295,15 @@ public final class VolumeFiles implements Closeable {
 
     public long unsentBytes() {
         return writeBack.unsentBytes();
+    }
+
+    public Duration unsentAge() {
+        return writeBack.unsentAge();
+    }
+
+    /** Returns how many accepted bytes this daemon has dropped. */
+    public long lostBytes() {
+        return writeBack.lostBytes();
     }
 
     /** Waits until all accepted writes are committed or refused. */

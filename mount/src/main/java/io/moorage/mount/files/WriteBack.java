@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -73,6 +74,7 @@ final class WriteBack {
     private final Map<Long, DirtyFile> files = new HashMap<>();
     private final Set<Long> recoveredRequests = new HashSet<>();
     private long cost;
+    private long totalLostBytes;
 
     /** Reads the spool of an earlier daemon. Its batches are sent from the first {@link #tick} on. */
     WriteBack(MountContext mount, Inodes inodes, HandleTable openFiles) throws IOException {
@@ -88,7 +90,7 @@ final class WriteBack {
                     .toList();
         }
         for (Path path : paths) {
-            SpooledBatch batch = SpooledBatch.recover(path);
+            SpooledBatch batch = SpooledBatch.recover(path, mount.clock().nanos());
             if (batch != null) {
                 DirtyFile file = enqueue(batch);
                 charge(file, batch.cost());
@@ -120,18 +122,24 @@ final class WriteBack {
         if (cost > HARD_LIMIT_BYTES) {
             throw new Errno(Errno.ENOSPC, "the spool is full of writes that wait for the cluster");
         }
+        long end = offset + data.remaining();
         DirtyFile file = files.get(handle.inode.id());
         try {
             if (file != null && file.batches.getLast().accepts(session, append, data.remaining())) {
                 SpooledBatch batch = file.batches.getLast();
                 long before = batch.cost();
-                batch.add(caller.id(), offset, Instant.now(), data);
+                batch.add(caller.id(), offset, mount.clock().now(), data);
                 charge(file, batch.cost() - before);
             } else {
-                SpooledBatch batch =
-                        SpooledBatch.create(spool, mount.counters().nextSequence(), handle.inode.id(), session, append);
+                SpooledBatch batch = SpooledBatch.create(
+                        spool,
+                        mount.counters().nextSequence(),
+                        handle.inode.id(),
+                        session,
+                        append,
+                        mount.clock().nanos());
                 try {
-                    batch.add(caller.id(), offset, Instant.now(), data);
+                    batch.add(caller.id(), offset, mount.clock().now(), data);
                 } catch (IOException e) {
                     discard(batch);
                     throw e;
@@ -145,7 +153,7 @@ final class WriteBack {
         }
         // This must precede the commit, which deletes the other record of the write.
         caller.markSpooled();
-        handle.inode.written();
+        handle.inode.written(end);
         startIfDue(file);
     }
 
@@ -166,6 +174,7 @@ final class WriteBack {
 
     /** Waits until a writer of a file may continue. */
     synchronized void awaitRoom(Waiter waiter, long fileId) {
+        waiter.waitsFor("room in the spool");
         waiter.await(this, () -> {
             if (cost > GUARANTEED_BYTES && mount.budget().spooledBytes().get() > DaemonBudget.SPOOL_BYTES) {
                 files.values().forEach(this::hurry);
@@ -183,6 +192,7 @@ final class WriteBack {
             SpooledBatch last = file.batches.getLast();
             last.seal();
             startIfDue(file);
+            waiter.waitsFor("the commit of the file's writes");
             waiter.await(
                     this,
                     () -> file.batches.isEmpty() || file.batches.getFirst().number() > last.number());
@@ -231,6 +241,19 @@ final class WriteBack {
                 .sum();
     }
 
+    /** Returns how long the oldest unsent write has waited under this daemon. */
+    synchronized Duration unsentAge() {
+        long now = mount.clock().nanos();
+        return Duration.ofNanos(files.values().stream()
+                .mapToLong(file -> now - file.batches.getFirst().createdAt())
+                .max()
+                .orElse(0));
+    }
+
+    synchronized long lostBytes() {
+        return totalLostBytes;
+    }
+
     synchronized void tick() {
         files.values().forEach(this::startIfDue);
     }
@@ -244,7 +267,7 @@ final class WriteBack {
         SpooledBatch first = file.batches.getFirst();
         boolean due = first.isSealed()
                 || first.bytes() >= SEND_AT_BYTES
-                || System.nanoTime() - first.createdAt() > SEND_AFTER_NANOS;
+                || mount.clock().nanos() - first.createdAt() > SEND_AFTER_NANOS;
         if (due && !file.uploading) {
             file.uploading = true;
             uploaders.execute(() -> upload(file));
@@ -261,10 +284,11 @@ final class WriteBack {
             file.inherited = null;
         }
         try {
+            batch.verify();
             long session =
                     batch.session() != 0 ? batch.session() : mount.lease().open(mount.background());
             batch.bind(session, id);
-            long askedAt = System.nanoTime();
+            long askedAt = mount.clock().nanos();
             MountRequest.Builder request = MountRequest.newBuilder().setWrite(batch.toCall());
             inodes.observeChange(mount.lease().change(mount.background(), session, id, request, batch), askedAt);
             batch.delete();
@@ -307,6 +331,7 @@ final class WriteBack {
         inodes.unpin(file.inode);
         notifyAll();
         if (file.inode.isOpen() || !file.inode.wasRemovedHere()) {
+            totalLostBytes += lostBytes;
             mount.warnings()
                     .accept(lostBytes + " bytes for inode " + file.inode.id() + " were not stored: "
                             + refusal.reason());

@@ -5,11 +5,11 @@ import io.moorage.mount.files.Inode;
 import io.moorage.mount.files.Stat;
 import io.moorage.mount.files.VolumeFiles;
 import io.moorage.mount.linux.Errno;
+import io.moorage.mount.remote.MountClock;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.PosixChange;
 import io.moorage.protocol.v1.WriteCall;
 import java.nio.ByteBuffer;
-import java.time.Instant;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
@@ -32,9 +32,11 @@ final class AttributeCalls {
     private static final int XATTR_REPLACE = 2;
     private static final ByteString USER_NAMESPACE = ByteString.copyFromUtf8("user.");
 
+    private final MountClock clock;
     private final VolumeFiles files;
 
-    AttributeCalls(VolumeFiles files) {
+    AttributeCalls(MountClock clock, VolumeFiles files) {
+        this.clock = clock;
         this.files = files;
     }
 
@@ -47,9 +49,6 @@ final class AttributeCalls {
         WriteCall.Builder call = WriteCall.newBuilder().setFileId(file);
         PosixChange.Builder fields = call.getFieldsBuilder();
         if ((valid & SIZE) != 0) {
-            if ((valid & HANDLE) != 0) {
-                files.checkUsable(request.longAt(8));
-            }
             call.setTruncateTo(request.longAt(16));
         }
         if ((valid & MODE) != 0) {
@@ -62,11 +61,15 @@ final class AttributeCalls {
             fields.setGid(request.intAt(80));
         }
         if ((valid & MTIME_NOW) != 0) {
-            fields.setModified(FileModes.timestamp(Instant.now()));
+            fields.setModified(FileModes.timestamp(clock.now()));
         } else if ((valid & MTIME) != 0) {
             fields.getModifiedBuilder().setSeconds(request.longAt(40)).setNanos(request.intAt(60));
         }
-        return files.show(files.changes().apply(request, call, (valid & KILL_SUIDGID) != 0), false);
+        boolean dropsPrivileges = (valid & KILL_SUIDGID) != 0;
+        return files.showChanged(
+                call.hasTruncateTo() && (valid & HANDLE) != 0
+                        ? files.changes().truncate(request, request.longAt(8), call, dropsPrivileges)
+                        : files.changes().apply(request, call, dropsPrivileges));
     }
 
     /** fuse_getxattr_in. Tools ask each file for ACLs and labels; that costs no call to the cluster. */

@@ -1,6 +1,5 @@
 package io.moorage.mount.fuse;
 
-import io.moorage.mount.files.Inode;
 import io.moorage.mount.files.Listings;
 import io.moorage.mount.files.MountContext;
 import io.moorage.mount.files.Stat;
@@ -45,6 +44,10 @@ final class FuseCalls {
     private static final int MAX_PAGES = 1 << 22;
     private static final int CACHE_SYMLINKS = 1 << 23;
     private static final int HANDLE_KILLPRIV_V2 = 1 << 28;
+    /** The flags have a second word. */
+    private static final int INIT_EXT = 1 << 30;
+    /** In that word: the mount may be bound into a user namespace, from Linux 6.12 on. Only creations have a user and a group then. */
+    private static final int ALLOW_IDMAP = 1 << 8;
 
     /** Requests that no program waits for directly. They cannot be interrupted, so they must not take all workers. */
     private static final short MAX_BACKGROUND = 32;
@@ -54,6 +57,9 @@ final class FuseCalls {
     private static final int O_EXCL = 0x80;
     private static final int O_APPEND = 0x400;
     private static final int O_DSYNC = 0x1000;
+    /** Its values on x86 and on Arm. On each the other is O_DIRECTORY, which no regular file has. */
+    private static final int O_DIRECT = 0x4000 | 0x10000;
+
     private static final int FOPEN_DIRECT_IO = 1;
     private static final int FOPEN_KEEP_CACHE = 2;
     private static final int WRITE_CACHE = 1;
@@ -80,7 +86,7 @@ final class FuseCalls {
         this.mount = mount;
         this.files = files;
         this.replies = new FuseReplies(mount);
-        this.attributes = new AttributeCalls(files);
+        this.attributes = new AttributeCalls(mount.clock(), files);
     }
 
     /** Does the part of a request that never waits, in the order of arrival. The message has the bytes of a write. */
@@ -93,6 +99,15 @@ final class FuseCalls {
             boolean append = !ofMapping && (request.intAt(32) & O_APPEND) != 0;
             ByteBuffer data = message.slice(WRITE_DATA_OFFSET, request.intAt(16));
             files.spool(request, request.longAt(0), request.longAt(8), data, append, ofMapping);
+        }
+    }
+
+    /** Must come before the reply to a request that has failed. Asynchronous writes to a write-only file are direct too. */
+    void failed(FuseRequest request) {
+        if (request.opcode() == Opcode.WRITE
+                && (request.intAt(20) & WRITE_CACHE) == 0
+                && ((request.intAt(32) & O_DIRECT) != 0 || (request.intAt(32) & O_ACCMODE) == O_WRONLY)) {
+            files.directWriteFailed(request.longAt(0));
         }
     }
 
@@ -111,7 +126,7 @@ final class FuseCalls {
     private ByteBuffer dispatch(FuseRequest request, long file) throws IOException {
         return switch (request.opcode()) {
             case Opcode.INIT -> initialize(request);
-            case Opcode.LOOKUP -> entry(files.namespace().lookup(request, file, request.nameAt(0)));
+            case Opcode.LOOKUP -> replies.entry(files.lookup(request, file, request.nameAt(0)));
             case Opcode.GETATTR -> replies.attributes(files.stat(request, file, (request.intAt(0) & GETATTR_FH) != 0));
             case Opcode.SETATTR -> replies.attributes(attributes.set(request, file));
             case Opcode.READLINK -> files.readLink(request, file).asReadOnlyByteBuffer();
@@ -148,7 +163,7 @@ final class FuseCalls {
             case Opcode.RENAME -> rename(request, file, 8, 0);
             case Opcode.RENAME2 -> rename(request, file, 16, request.intAt(8));
             case Opcode.FLUSH -> flush(request);
-            case Opcode.FSYNC -> files.sync(request, request.longAt(0));
+            case Opcode.FSYNC -> files.syncAll(request, request.longAt(0));
             case Opcode.SETXATTR -> attributes.setExtended(request, file);
             case Opcode.REMOVEXATTR -> attributes.removeExtended(request, file);
             case Opcode.SETLK -> files.setLock(request, request.longAt(0), lockOf(request), false);
@@ -178,13 +193,16 @@ final class FuseCalls {
                 | MAX_PAGES
                 | CACHE_SYMLINKS
                 | HANDLE_KILLPRIV_V2
+                | INIT_EXT
                 | (mount.hasClusterLocks() ? POSIX_LOCKS | FLOCK_LOCKS : 0);
         mount.counters().set(Value.KERNEL_MINOR, request.intAt(4));
         ByteBuffer out = FuseReplies.allocate(64);
         out.putInt(MAJOR).putInt(MINOR).putInt(request.intAt(8)).putInt(wanted & request.intAt(12));
         out.putShort(MAX_BACKGROUND).putShort(MAX_BACKGROUND);
         out.putInt(KernelMounts.MAX_TRANSFER_BYTES).putInt(1);
-        return out.putShort((short) (KernelMounts.MAX_TRANSFER_BYTES / 4096)).clear();
+        out.putShort((short) (KernelMounts.MAX_TRANSFER_BYTES / 4096)).putShort((short) 0);
+        return out.putInt((request.intAt(12) & INIT_EXT) == 0 ? 0 : ALLOW_IDMAP & request.intAt(16))
+                .clear();
     }
 
     private MountInfo describe(FuseRequest request) {
@@ -193,12 +211,8 @@ final class FuseCalls {
                 .getInfo();
     }
 
-    private ByteBuffer entry(Inode inode) {
-        return replies.entry(files.show(inode, false));
-    }
-
     private ByteBuffer make(FuseRequest request, CreateCall.Builder call) {
-        return entry(files.namespace().create(request, call));
+        return replies.entry(files.show(files.namespace().create(request, call), false));
     }
 
     private CreateCall.Builder creation(FuseRequest request, int nameOffset, int mode) {
@@ -219,7 +233,7 @@ final class FuseCalls {
         int flags = request.intAt(0);
         VolumeFiles.Opened opened;
         try {
-            opened = files.create(request, creation(request, 16, request.intAt(4)), (flags & O_ACCMODE) != 0);
+            opened = files.create(request, creation(request, 16, request.intAt(4)), accessOf(flags));
         } catch (Errno e) {
             // Another mount was quicker. ESTALE makes the kernel open that file instead, and check its permissions.
             throw e.number() == Errno.EEXIST && (flags & O_EXCL) == 0 ? new Errno(Errno.ESTALE) : e;
@@ -231,7 +245,11 @@ final class FuseCalls {
     /** fuse_open_in. For O_TRUNC the kernel sends SETATTR afterwards, when the name is known to be current. */
     private ByteBuffer open(FuseRequest request, long file) {
         int flags = request.intAt(0);
-        return putOpened(FuseReplies.allocate(16), files.open(request, file, (flags & O_ACCMODE) != 0), flags);
+        return putOpened(FuseReplies.allocate(16), files.open(request, file, accessOf(flags)), flags);
+    }
+
+    private static VolumeFiles.Access accessOf(int flags) {
+        return new VolumeFiles.Access((flags & O_ACCMODE) != 0, (flags & O_DIRECT) != 0);
     }
 
     /** A file that is only written bypasses the page cache. That saves a copy, and the kernel does not split its appends at pages. */

@@ -3,10 +3,12 @@ package io.moorage.mount.fuse;
 import com.google.protobuf.ByteString;
 import io.moorage.mount.budget.WorkerShare;
 import io.moorage.mount.files.Caller;
+import io.moorage.mount.files.MountContext;
 import io.moorage.mount.linux.Errno;
-import io.moorage.mount.linux.FuseDevice;
+import io.moorage.mount.linux.FuseConnection;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.remote.MountClock;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -35,21 +37,27 @@ final class FuseRequest implements Caller {
 
     private final ByteBuffer bytes;
     private final RequestJournal.Entry entry;
-    private final FuseDevice device;
+    private final FuseConnection device;
     private final MountClient client;
-    private final long receivedAt = System.nanoTime();
+    private final MountClock clock;
+    private final long receivedAt;
+    private volatile String awaited = "a thread";
+    private boolean reportedAsSlow;
     private volatile boolean signalled;
     private volatile boolean abandoned;
     private @Nullable Runnable beforeBlocking;
     private @Nullable WorkerShare workers;
     private boolean answered;
+    private int errno;
 
     /** The bytes are the header and the arguments, in little-endian order. */
-    FuseRequest(ByteBuffer bytes, RequestJournal.Entry entry, FuseDevice device, MountClient client) {
+    FuseRequest(ByteBuffer bytes, RequestJournal.Entry entry, FuseConnection device, MountContext mount) {
         this.bytes = bytes;
         this.entry = entry;
         this.device = device;
-        this.client = client;
+        this.client = mount.client();
+        this.clock = mount.clock();
+        this.receivedAt = clock.nanos();
     }
 
     static long idOf(long unique) {
@@ -67,6 +75,11 @@ final class FuseRequest implements Caller {
 
     long node() {
         return bytes.getLong(16);
+    }
+
+    /** 0 if the process is not in the namespace of the one that has mounted. */
+    int pid() {
+        return bytes.getInt(32);
     }
 
     int uid() {
@@ -126,9 +139,10 @@ final class FuseRequest implements Caller {
         return name.toStringUtf8();
     }
 
-    void reply(int errno, ByteBuffer body) {
+    void reply(int error, ByteBuffer body) {
         if (!answered) {
             answered = true;
+            errno = error;
             device.reply(bytes.getLong(8), errno, body);
             entry.remove();
         }
@@ -144,6 +158,37 @@ final class FuseRequest implements Caller {
 
     boolean isAnswered() {
         return answered;
+    }
+
+    /** Of the reply; 0 for success. */
+    int errno() {
+        return errno;
+    }
+
+    long ageNanos() {
+        return clock.nanos() - receivedAt;
+    }
+
+    @Override
+    public MountClock clock() {
+        return clock;
+    }
+
+    @Override
+    public void waitsFor(String what) {
+        awaited = what;
+    }
+
+    /** Returns what it waits for, or has waited for last. */
+    String awaited() {
+        return awaited;
+    }
+
+    /** Returns true once. */
+    synchronized boolean reportAsSlow() {
+        boolean isFirst = !reportedAsSlow;
+        reportedAsSlow = true;
+        return isFirst;
     }
 
     boolean isSpooled() {
@@ -184,7 +229,7 @@ final class FuseRequest implements Caller {
         if (!signalled || abandoned) {
             return abandoned;
         }
-        long now = System.nanoTime();
+        long now = clock.nanos();
         return client.failingFor().compareTo(PATIENCE) > 0
                 || now - Math.max(receivedAt, client.lastProgress()) > PATIENCE.toNanos()
                 || now - receivedAt > MAX_PATIENCE.toNanos();

@@ -1,5 +1,9 @@
 package io.moorage.mount.fuse;
 
+import com.google.common.collect.Maps;
+import io.moorage.mount.linux.ConstantNames;
+import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /** The requests that the daemon knows, from enum fuse_opcode. The kernel has a fallback for the others, or fails them. */
@@ -44,5 +48,13 @@ final class Opcode {
     static final int READDIRPLUS = 44;
     static final int RENAME2 = 45;
 
+    private static final Map<Integer, String> NAMES =
+            Map.copyOf(Maps.transformValues(ConstantNames.of(Opcode.class), name -> name.toLowerCase(Locale.ROOT)));
+
     private Opcode() {}
+
+    /** Returns a name such as "lookup"; "other" for a request that the daemon does not know. */
+    static String nameOf(int opcode) {
+        return NAMES.getOrDefault(opcode, "other");
+    }
 }

@@ -1,11 +1,12 @@
 package io.moorage.mount.fuse;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.moorage.mount.budget.BufferPool;
 import io.moorage.mount.budget.WorkerShare;
 import io.moorage.mount.files.MountContext;
 import io.moorage.mount.files.VolumeFiles;
 import io.moorage.mount.linux.Errno;
-import io.moorage.mount.linux.FuseDevice;
+import io.moorage.mount.linux.FuseConnection;
 import io.moorage.mount.state.MountCounters.Value;
 import io.moorage.protocol.Reasons;
 import java.io.IOException;
@@ -36,32 +37,42 @@ final class RequestLoop {
     /** The kernel sends requests again at once. An entry that is left after this time belongs to one that was answered. */
     private static final long INHERITANCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** Ids are even. A request that was read, but not stored, has one near the last stored id. */
+    private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** From Linux 4.20 on, the ids of requests are even. */
+    private static final int EVEN_IDS_MINOR = 28;
+
+    /** A request that was read, but not stored, has one near the last stored id. */
     private static final int NEARBY_IDS = 4096;
 
     /** For tests: behave as on a kernel before 6.9. */
     private static final boolean WITHOUT_RESEND = Boolean.getBoolean("moorage.mount.withoutResend");
 
     private final MountContext mount;
-    private final FuseDevice device;
+    private final FuseConnection device;
     private final FuseCalls calls;
     private final RequestJournal journal;
     private final WorkerShare workers;
     private final Runnable onDisconnect;
     private final Map<Long, FuseRequest> inFlight = new ConcurrentHashMap<>();
     private final Map<FuseRequest, Runnable> queued = new ConcurrentHashMap<>();
-    private final long startedAt = System.nanoTime();
+    private final MountMetrics metrics;
+    private final long startedAt;
     private volatile boolean stopping;
     private volatile boolean reading;
 
     /** The last argument runs when the file system is gone, and may block. */
-    RequestLoop(MountContext mount, FuseDevice device, VolumeFiles files, Runnable onDisconnect) throws IOException {
+    RequestLoop(
+            MountContext mount, FuseConnection device, VolumeFiles files, MeterRegistry registry, Runnable onDisconnect)
+            throws IOException {
         this.mount = mount;
         this.device = device;
         this.calls = new FuseCalls(mount, files);
         this.journal = new RequestJournal(mount.directory(), mount.ids(), files::wasSpooled);
         this.workers = mount.budget().newShare(MAX_WORKERS);
         this.onDisconnect = onDisconnect;
+        this.startedAt = mount.clock().nanos();
+        this.metrics = new MountMetrics(registry, mount, files, this::oldestCallSeconds);
     }
 
     /** Starts reading, after it has taken over the requests that an earlier daemon has not answered. */
@@ -77,13 +88,14 @@ final class RequestLoop {
     private void replayJournal() {
         List<FuseRequest> stored = new ArrayList<>();
         for (RequestJournal.Entry entry = journal.takeInherited(); entry != null; entry = journal.takeInherited()) {
-            FuseRequest request = new FuseRequest(entry.stored(), entry, device, mount.client());
+            FuseRequest request = new FuseRequest(entry.stored(), entry, device, mount);
             inFlight.put(request.id(), request);
             stored.add(request);
         }
         long last = mount.counters().get(Value.LAST_REQUEST);
+        boolean hasOddIds = mount.counters().get(Value.KERNEL_MINOR) < EVEN_IDS_MINOR;
         for (long id = Math.max(1, last - NEARBY_IDS); last != 0 && id <= last + NEARBY_IDS; id++) {
-            if (id % 2 == 0 && !inFlight.containsKey(id)) {
+            if ((id % 2 == 0 || hasOddIds) && !inFlight.containsKey(id)) {
                 device.reply(id, Errno.EIO, FuseReplies.EMPTY);
             }
         }
@@ -91,40 +103,45 @@ final class RequestLoop {
             if (request.isWhole() || request.isSpooled()) {
                 attempt(request, () -> calls.begin(request, request.bytes()));
             } else {
-                request.reply(Errno.EIO, FuseReplies.EMPTY);
+                fail(request, Errno.EIO);
             }
             enqueue(request);
         }
     }
 
     private void read() {
-        BufferPool buffers = mount.budget().requests();
         while (!stopping) {
-            device.awaitRequest();
-            if (journal.isFull() && !journal.hasInherited()) {
-                mount.background().sleep(1);
-                continue;
-            }
-            ByteBuffer buffer = buffers.take(() -> false);
-            FuseRequest request;
-            int length;
-            try {
-                length = stopping ? 0 : device.read(buffer);
-                request = length > 0 ? admit(buffer.limit(length).order(ByteOrder.LITTLE_ENDIAN)) : null;
-            } finally {
-                buffers.give(buffer);
-            }
-            if (length < 0) {
-                reading = false;
-                inFlight.values().forEach(FuseRequest::abandon);
-                onDisconnect.run();
-                return;
-            }
-            if (request != null && !handleAsReader(request)) {
+            if (!device.awaitRequest(this::read) || !serveNext()) {
                 return;
             }
         }
         reading = false;
+    }
+
+    /** Returns whether this thread is still the reader. */
+    private boolean serveNext() {
+        if (journal.isFull() && !journal.hasInherited()) {
+            mount.background().sleep(1);
+            return true;
+        }
+        BufferPool buffers = mount.budget().requests();
+        ByteBuffer buffer = buffers.take(() -> false);
+        FuseRequest request;
+        int length;
+        try {
+            length = stopping ? 0 : device.read(buffer);
+            request = length > 0 ? admit(buffer.limit(length).order(ByteOrder.LITTLE_ENDIAN)) : null;
+        } finally {
+            buffers.give(buffer);
+        }
+        if (length < 0) {
+            reading = false;
+            inFlight.values().forEach(FuseRequest::abandon);
+            onDisconnect.run();
+            metrics.remove();
+            return false;
+        }
+        return request == null || handleAsReader(request);
     }
 
     /** Returns whether this thread is still the reader. */
@@ -163,7 +180,7 @@ final class RequestLoop {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
             entry = journal.add(id, own);
         }
-        FuseRequest request = new FuseRequest(own, entry, device, mount.client());
+        FuseRequest request = new FuseRequest(own, entry, device, mount);
         inFlight.put(id, request);
         attempt(request, () -> calls.begin(request, message));
         return request;
@@ -188,6 +205,39 @@ final class RequestLoop {
             inFlight.remove(request.id());
             request.leaveWorkers();
         }
+        metrics.answered(Opcode.nameOf(request.opcode()), request.ageNanos(), request.errno());
+        reportIfSlow(request, "has waited for");
+    }
+
+    /** Logs one line for a slow call, while it waits if a tick finds it. */
+    private void reportIfSlow(FuseRequest request, String verb) {
+        if (request.ageNanos() < SLOW_NANOS || !request.reportAsSlow()) {
+            return;
+        }
+        if (request.opcode() != Opcode.SETLKW) {
+            metrics.countSlowCall();
+        }
+        String problem = mount.client().problem();
+        LOG.warn(
+                "{}: {} of inode {} by process {} is slow: after {} ms it {} {}{}",
+                mount.settings().path(),
+                Opcode.nameOf(request.opcode()),
+                FuseReplies.nodeOf(request.node(), mount.facts().rootId()),
+                request.pid(),
+                TimeUnit.NANOSECONDS.toMillis(request.ageNanos()),
+                verb,
+                request.awaited(),
+                problem.isEmpty() ? "" : " (" + problem.replaceAll("\\p{Cntrl}", "?") + ")");
+    }
+
+    /** A program may wait for a lock as long as it likes. */
+    private double oldestCallSeconds() {
+        return inFlight.values().stream()
+                        .filter(request -> request.opcode() != Opcode.SETLKW)
+                        .mapToLong(FuseRequest::ageNanos)
+                        .max()
+                        .orElse(0)
+                / 1e9;
     }
 
     private interface Step {
@@ -200,23 +250,29 @@ final class RequestLoop {
             step.run();
         } catch (Errno e) {
             LOG.debug("Request {} on node {}: errno {} {}", request.opcode(), request.node(), e.number(), e.reason());
-            request.reply(e.number(), FuseReplies.EMPTY);
+            fail(request, e.number());
         } catch (IOException | RuntimeException e) {
             LOG.error("Request {} on node {} has failed", request.opcode(), request.node(), e);
             mount.warnings().accept("a call has failed with an I/O error: " + Reasons.of(e));
-            request.reply(Errno.EIO, FuseReplies.EMPTY);
+            fail(request, Errno.EIO);
         }
     }
 
-    /** Ends queued requests that were interrupted. They need no thread, because their first wait fails. */
+    private void fail(FuseRequest request, int errno) {
+        calls.failed(request);
+        request.reply(errno, FuseReplies.EMPTY);
+    }
+
+    /** Logs slow calls, and ends queued requests that were interrupted. These need no thread, because their first wait fails. */
     void tick() {
+        inFlight.values().forEach(request -> reportIfSlow(request, "waits for"));
         queued.forEach((request, task) -> {
             if (request.hasGivenUp() && workers.withdraw(task)) {
                 queued.remove(request);
                 handle(request);
             }
         });
-        if (System.nanoTime() - startedAt > INHERITANCE_NANOS) {
+        if (mount.clock().nanos() - startedAt > INHERITANCE_NANOS) {
             forgetInherited();
         }
     }

@@ -1,5 +1,6 @@
 package io.moorage.mount.fuse;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.moorage.mount.budget.DaemonBudget;
 import io.moorage.mount.control.ControlMessage;
 import io.moorage.mount.control.MountFacts;
@@ -8,12 +9,13 @@ import io.moorage.mount.control.MountStatus;
 import io.moorage.mount.files.MetadataCache;
 import io.moorage.mount.files.MountContext;
 import io.moorage.mount.files.VolumeFiles;
-import io.moorage.mount.linux.Descriptor;
 import io.moorage.mount.linux.Errno;
-import io.moorage.mount.linux.FuseDevice;
+import io.moorage.mount.linux.FuseConnection;
 import io.moorage.mount.remote.ChangeIds;
 import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.MountLease;
+import io.moorage.mount.remote.Transport;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.mount.state.MountCounters;
 import io.moorage.mount.state.MountCounters.Value;
@@ -34,8 +36,11 @@ public final class ServedMount {
     /** A session that cannot be closed in this time expires by itself. */
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
-    private final Descriptor connection;
-    private final FuseDevice device;
+    /** What all mounts of a daemon use together. */
+    public record Shared(DaemonBudget budget, MetadataCache cache, MeterRegistry metrics) {}
+
+    private final FuseConnection device;
+    private final Transport transport;
     private final MountContext mount;
     private final VolumeFiles files;
     private final RequestLoop requests;
@@ -49,23 +54,25 @@ public final class ServedMount {
      * @param onEnd runs when the file system is gone and the directory is no longer needed
      */
     public ServedMount(
-            ControlMessage offer,
+            MountSettings settings,
+            MountFacts facts,
+            FuseConnection device,
+            Transport transport,
             Path directory,
-            DaemonBudget budget,
-            MetadataCache cache,
+            Shared shared,
             Consumer<String> warnings,
             Runnable onEnd)
             throws IOException {
-        this.settings = offer.settings();
-        this.connection = offer.descriptor();
+        this.settings = settings;
+        this.device = device;
+        this.transport = transport;
         this.onEnd = onEnd;
-        MountFacts facts = offer.facts();
+        DaemonBudget budget = shared.budget();
+        MountClock clock = budget.clock();
         MountCounters counters = new MountCounters(Files.createDirectories(directory));
         MountClient client = new MountClient(
-                settings, facts.stateVersion(), () -> counters.get(Value.SESSION), budget.responses(), warnings);
+                settings, facts.stateVersion(), () -> counters.get(Value.SESSION), transport, clock, warnings);
         ChangeIds ids = new ChangeIds(facts.incarnation(), counters);
-        FuseDevice opened = new FuseDevice(connection);
-        device = opened;
         mount = new MountContext(
                 settings,
                 facts,
@@ -74,22 +81,16 @@ public final class ServedMount {
                 counters,
                 client,
                 ids,
-                new MountLease(client, ids, counters, warnings),
-                () -> ended,
-                fileId -> opened.expireAttributes(FuseReplies.nodeOf(fileId, facts.rootId())),
+                new MountLease(client, clock, ids, counters, warnings),
+                Waiter.until(clock, () -> ended),
+                fileId -> device.expireAttributes(FuseReplies.nodeOf(fileId, facts.rootId())),
                 warnings);
-        try {
-            files = new VolumeFiles(mount, cache);
-            requests = new RequestLoop(mount, device, files, this::finish);
-        } catch (IOException | RuntimeException e) {
-            device.close();
-            throw e;
-        }
+        files = new VolumeFiles(mount, shared.cache());
+        requests = new RequestLoop(mount, device, files, shared.metrics(), this::finish);
     }
 
     public void start() {
         requests.start();
-        files.start();
     }
 
     /** Takes the access and the labels of newer settings. */
@@ -100,7 +101,7 @@ public final class ServedMount {
 
     /** Adds what a new holder needs to a message. */
     public ControlMessage handOver(ControlMessage message) {
-        return message.with(settings).with(mount.facts()).with(connection);
+        return message.with(settings).with(mount.facts()).with(device.descriptor());
     }
 
     public MountStatus status() {
@@ -114,7 +115,7 @@ public final class ServedMount {
 
     /** Must be called a few times a second. Never waits for the cluster. */
     public void tick() {
-        mount.client().tick();
+        transport.tick();
         mount.lease().tick(mount.budget().threads(), mount.background());
         files.tick();
         requests.tick();
@@ -133,13 +134,13 @@ public final class ServedMount {
     private void finish() {
         try {
             files.drain(mount.background());
-            mount.lease().close(Waiter.upTo(CLOSE_TIMEOUT));
+            mount.lease().close(mount.background().atMost(CLOSE_TIMEOUT));
         } catch (Errno e) {
             LOG.info("The session of {} was not closed, and will expire: {}", settings.path(), e.reason());
         }
         ended = true;
-        mount.client().tick();
-        mount.client().closeIdle(0);
+        transport.tick();
+        transport.closeIdle();
         try {
             files.close();
         } catch (IOException e) {

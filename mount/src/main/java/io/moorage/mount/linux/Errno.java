@@ -1,5 +1,6 @@
 package io.moorage.mount.linux;
 
+import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /** The failure of a file system call, with its number from errno.h. It has no stack trace, because most are ordinary answers. */
@@ -36,6 +37,8 @@ public final class Errno extends RuntimeException {
     public static final int ESTALE = 116;
     public static final int EDQUOT = 122;
 
+    private static final Map<Integer, String> NAMES = ConstantNames.of(Errno.class);
+
     private static final long serialVersionUID = 1L;
 
     private final int number;
@@ -49,6 +52,11 @@ public final class Errno extends RuntimeException {
         super(reason, null, false, false);
         this.number = number;
         this.reason = reason;
+    }
+
+    /** Returns the name of a number, such as "EIO". */
+    public static String nameOf(int number) {
+        return NAMES.getOrDefault(number, Integer.toString(number));
     }
 
     public int number() {

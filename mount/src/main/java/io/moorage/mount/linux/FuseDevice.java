@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.NullMarked;
 
-/** Reads and writes the messages of a FUSE connection. One thread at a time reads; any thread may write. */
+/** A connection through /dev/fuse. */
 @NullMarked
-public final class FuseDevice implements AutoCloseable {
+public final class FuseDevice implements FuseConnection {
     private static final int HEADER_BYTES = 16;
     private static final int NOTIFY_INVAL_INODE = 2;
     private static final int NOTIFY_RESEND = 7;
@@ -31,24 +31,20 @@ public final class FuseDevice implements AutoCloseable {
         stop = new Descriptor(Libc.check(Libc.eventfd(0, Libc.O_CLOEXEC), "create an eventfd"));
     }
 
-    /** Waits until {@link #read} has something to return, or {@link #stopWaiting} was called. */
-    public void awaitRequest() {
+    @Override
+    public boolean awaitRequest(Runnable resume) {
         Libc.await(-1, connection.number(), stop.number());
+        return true;
     }
 
-    /** Makes {@link #awaitRequest} return at once from now on. */
+    @Override
     public void stopWaiting() {
         synchronized (stop) {
             Libc.write(stop.number(), new byte[] {1, 0, 0, 0, 0, 0, 0, 0}, Long.BYTES);
         }
     }
 
-    /**
-     * Reads a request to the start of a direct buffer. Its pages must be resident: the kernel fails the request if the process is killed
-     * during a page fault.
-     *
-     * @return its length; 0 if there is none; -1 if the file system is gone
-     */
+    @Override
     public int read(ByteBuffer buffer) {
         try {
             int length = (int) Libc.read(connection.number(), address(buffer), buffer.capacity());
@@ -61,12 +57,12 @@ public final class FuseDevice implements AutoCloseable {
         }
     }
 
-    /** Answers a request. One that the kernel does not wait for is ignored. */
+    @Override
     public void reply(long unique, int errno, ByteBuffer body) {
         write(unique, -errno, body);
     }
 
-    /** Answers a request with the remaining bytes of direct buffers. */
+    @Override
     public void reply(long unique, List<ByteBuffer> parts) {
         long[] vector = new long[2 * parts.size() + 2];
         int length = HEADER_BYTES;
@@ -87,18 +83,13 @@ public final class FuseDevice implements AutoCloseable {
         }
     }
 
-    /**
-     * Makes the kernel ask for the attributes of a node before it next uses them.
-     *
-     * <p>The notifications that drop pages or names are not offered. They wait, uninterruptibly, for locks that unanswered requests hold.
-     * A daemon that is killed meanwhile can never exit, so no successor would start and answer these requests.
-     */
+    @Override
     public void expireAttributes(long node) {
         ByteBuffer body = ByteBuffer.allocate(24).order(ByteOrder.LITTLE_ENDIAN);
         write(0, NOTIFY_INVAL_INODE, body.putLong(0, node).putLong(8, -1));
     }
 
-    /** Asks the kernel to send all unanswered requests again. Returns false if it cannot, as before Linux 6.9. */
+    @Override
     public boolean resend() {
         return write(0, NOTIFY_RESEND, ByteBuffer.allocate(0));
     }
@@ -117,6 +108,11 @@ public final class FuseDevice implements AutoCloseable {
 
     private static long address(ByteBuffer direct) {
         return Pointer.nativeValue(Native.getDirectBufferPointer(direct));
+    }
+
+    @Override
+    public Descriptor descriptor() {
+        return connection;
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.moorage.protocol.v1.OpenSessionCall;
 import io.moorage.protocol.v1.RenewSessionCall;
 import java.time.Duration;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -28,16 +29,25 @@ public final class MountLease {
     private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(10);
 
     private final MountClient client;
+    private final MountClock clock;
     private final ChangeIds ids;
     private final MountCounters counters;
     private final Consumer<String> warnings;
     private Runnable onLoss = () -> {};
     private boolean opening;
     private boolean renewing;
-    private long renewedAt = System.nanoTime() - RENEWAL_INTERVAL.toNanos();
+    private long renewedAt;
+    /** When the last call that the cluster has counted as a renewal was sent. A new daemon assumes that of its start. */
+    private volatile long confirmedAt;
 
-    public MountLease(MountClient client, ChangeIds ids, MountCounters counters, Consumer<String> warnings) {
+    private long losses;
+
+    public MountLease(
+            MountClient client, MountClock clock, ChangeIds ids, MountCounters counters, Consumer<String> warnings) {
         this.client = client;
+        this.clock = clock;
+        this.confirmedAt = clock.nanos();
+        this.renewedAt = confirmedAt - RENEWAL_INTERVAL.toNanos();
         this.ids = ids;
         this.counters = counters;
         this.warnings = warnings;
@@ -53,9 +63,21 @@ public final class MountLease {
         return counters.get(Value.SESSION);
     }
 
+    /** Returns how long the session lasts without another renewal; NaN if there is none. */
+    public double remainingSeconds() {
+        long leftMs = TTL_MS - TimeUnit.NANOSECONDS.toMillis(clock.nanos() - confirmedAt);
+        return current() == 0 ? Double.NaN : Math.max(0, leftMs) / 1000.0;
+    }
+
+    /** Returns how many sessions this daemon has lost. */
+    public synchronized long losses() {
+        return losses;
+    }
+
     /** Returns the session, after opening one if there is none. */
     public long open(Waiter waiter) {
         synchronized (this) {
+            waiter.waitsFor("the mount's lease");
             waiter.await(this, () -> !opening);
             if (current() != 0) {
                 return current();
@@ -67,7 +89,9 @@ public final class MountLease {
             MountRequest.Builder request = MountRequest.newBuilder()
                     .setRequest(ids.toRequestId(id))
                     .setOpenSession(OpenSessionCall.newBuilder().setTtlMs(TTL_MS));
+            long askedAt = clock.nanos();
             long session = client.call(waiter, request).getInfo().getSession();
+            confirmedAt = askedAt;
             counters.set(Value.SESSION, session);
             return session;
         } finally {
@@ -111,6 +135,7 @@ public final class MountLease {
     private synchronized void lose(long session) {
         if (current() == session) {
             onLoss.run();
+            losses++;
             counters.set(Value.SESSION, 0);
             warnings.accept("the mount has lost its lease, and with it its locks and unsent writes; "
                     + "programs that had any get I/O errors, and must open their files again");
@@ -120,23 +145,25 @@ public final class MountLease {
     /** Starts a renewal if one is due. */
     public synchronized void tick(Executor threads, Waiter background) {
         long session = current();
-        if (session == 0 || renewing || System.nanoTime() - renewedAt < RENEWAL_INTERVAL.toNanos()) {
+        if (session == 0 || renewing || clock.nanos() - renewedAt < RENEWAL_INTERVAL.toNanos()) {
             return;
         }
         renewing = true;
-        renewedAt = System.nanoTime();
+        renewedAt = clock.nanos();
         // A new attempt gets a new connection, perhaps to another server.
-        Waiter attempt = Waiter.upTo(RENEWAL_INTERVAL);
-        threads.execute(() -> renew(() -> background.hasGivenUp() || attempt.hasGivenUp(), session));
+        Waiter attempt = background.atMost(RENEWAL_INTERVAL);
+        threads.execute(() -> renew(attempt, session));
     }
 
     private void renew(Waiter waiter, long session) {
         try {
+            long askedAt = clock.nanos();
             send(
                     waiter,
                     session,
                     MountRequest.newBuilder().setRenewSession(RenewSessionCall.getDefaultInstance()),
                     null);
+            confirmedAt = askedAt;
         } catch (Errno e) {
             // The client has reported the reason, and the next tick tries again.
         } finally {

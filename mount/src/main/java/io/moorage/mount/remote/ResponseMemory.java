@@ -26,6 +26,7 @@ public final class ResponseMemory {
             return () -> {};
         }
         synchronized (this) {
+            waiter.waitsFor("memory for a response");
             waiter.await(this, () -> reservedBytes == 0 || reservedBytes + bytes <= SHARED_BYTES);
             reservedBytes += bytes;
         }

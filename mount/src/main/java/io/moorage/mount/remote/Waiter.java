@@ -16,6 +16,13 @@ public interface Waiter {
     /** Whether the call should end with EINTR. Any thread may ask. */
     boolean hasGivenUp();
 
+    default MountClock clock() {
+        return MountClock.SYSTEM;
+    }
+
+    /** Names what the next waits are for, for the log of slow calls. */
+    default void waitsFor(String what) {}
+
     /** Called by the waiting thread before it blocks. Must not block. */
     default void willBlock() {}
 
@@ -34,13 +41,13 @@ public interface Waiter {
 
     /** As {@link #await(Object, BooleanSupplier)}, but also returns after a time. */
     default void await(Object monitor, BooleanSupplier condition, long timeoutMs) {
-        long start = System.nanoTime();
+        long start = clock().nanos();
         for (long leftMs = timeoutMs;
                 leftMs > 0 && !condition.getAsBoolean();
-                leftMs = timeoutMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start)) {
+                leftMs = timeoutMs - TimeUnit.NANOSECONDS.toMillis(clock().nanos() - start)) {
             check();
             try {
-                monitor.wait(Math.min(leftMs, SLICE_MS));
+                clock().await(monitor, Math.min(leftMs, SLICE_MS));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new Errno(Errno.EINTR);
@@ -55,9 +62,29 @@ public interface Waiter {
         }
     }
 
+    /** Returns a waiter that gives up when a condition is true. */
+    static Waiter until(MountClock clock, BooleanSupplier hasGivenUp) {
+        return new Waiter() {
+            @Override
+            public boolean hasGivenUp() {
+                return hasGivenUp.getAsBoolean();
+            }
+
+            @Override
+            public MountClock clock() {
+                return clock;
+            }
+        };
+    }
+
+    /** Returns a waiter that gives up with this one, or after a time. */
+    default Waiter atMost(Duration timeout) {
+        long deadline = clock().nanos() + timeout.toNanos();
+        return until(clock(), () -> hasGivenUp() || clock().nanos() > deadline);
+    }
+
     /** Returns a waiter that gives up after a time. */
     static Waiter upTo(Duration timeout) {
-        long deadline = System.nanoTime() + timeout.toNanos();
-        return () -> System.nanoTime() > deadline;
+        return until(MountClock.SYSTEM, () -> false).atMost(timeout);
     }
 }

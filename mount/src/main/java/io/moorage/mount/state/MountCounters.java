@@ -21,7 +21,9 @@ public final class MountCounters {
         /** The kernel's minor version of the FUSE protocol; 0 until it has sent INIT. */
         KERNEL_MINOR,
         /** The kernel's id of the request that was read last. */
-        LAST_REQUEST
+        LAST_REQUEST,
+        /** 1 while the kernel may be repeating a call after ESTALE. */
+        RETRY_EXPECTED
     }
 
     private final ByteBuffer bytes;

@@ -2,6 +2,7 @@ package io.moorage.mount.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.mount.remote.MountClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class InodeTest {
     private static final int NANOS = 999_999_999;
 
-    private final Inode inode = new Inode(7);
+    private final Inode inode = new Inode(7, MountClock.SYSTEM);
     private final List<Long> expired = new ArrayList<>();
 
     @BeforeEach

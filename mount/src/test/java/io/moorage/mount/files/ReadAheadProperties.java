@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.moorage.mount.budget.BufferPool;
 import io.moorage.mount.budget.DaemonBudget;
 import io.moorage.mount.linux.Errno;
+import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.Waiter;
 import java.io.EOFException;
 import java.io.IOException;
@@ -106,7 +107,7 @@ class ReadAheadProperties {
     void givesPresentBytes(@ForAll long seed) {
         Random random = new Random(seed);
         ShiftingFile file = new ShiftingFile();
-        ReadAhead readAhead = new ReadAhead(POOL);
+        ReadAhead readAhead = new ReadAhead(POOL, MountClock.SYSTEM);
         int offset = 0;
         int hits = 0;
         for (int i = 0; i < 150; i++) {
@@ -131,7 +132,7 @@ class ReadAheadProperties {
     @Property(seed = "1", tries = 1)
     void fetchesEachByteOnceForASequentialReaderAndNoneForARandomOne() {
         ShiftingFile file = new ShiftingFile();
-        ReadAhead readAhead = new ReadAhead(POOL);
+        ReadAhead readAhead = new ReadAhead(POOL, MountClock.SYSTEM);
         int length = 128 * 1024;
         for (int offset = SIZE - length; offset > 0; offset -= 3 * length) {
             assertThat(file.read(readAhead, offset, length)).isFalse();
@@ -149,7 +150,7 @@ class ReadAheadProperties {
     @Example
     void keepsTheBytesOfAReadThatLaterOnesHavePassed() {
         ShiftingFile file = new ShiftingFile();
-        ReadAhead readAhead = new ReadAhead(POOL);
+        ReadAhead readAhead = new ReadAhead(POOL, MountClock.SYSTEM);
         int length = 1 << 20;
         file.read(readAhead, 0, length);
         for (int at = length; at + 3 * length <= SIZE; at += 3 * length) {

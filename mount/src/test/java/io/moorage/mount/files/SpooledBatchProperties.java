@@ -1,6 +1,7 @@
 package io.moorage.mount.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.moorage.mount.remote.MountClient;
 import io.moorage.protocol.v1.WriteCall;
@@ -42,7 +43,7 @@ class SpooledBatchProperties {
         Random random = new Random(seed);
         List<Write> writes = new ArrayList<>();
         List<Long> ends = new ArrayList<>();
-        SpooledBatch batch = SpooledBatch.create(directory, 7, 42, 9, append);
+        SpooledBatch batch = SpooledBatch.create(directory, 7, 42, 9, append, 0);
         for (int i = random.nextInt(40); i >= 0; i--) {
             Write write = new Write(random.nextInt(3000), new byte[1 + random.nextInt(200)]);
             random.nextBytes(write.bytes());
@@ -62,7 +63,7 @@ class SpooledBatchProperties {
             file.truncate(cut);
         }
         int whole = (int) ends.stream().filter(end -> end <= cut).count();
-        SpooledBatch recovered = SpooledBatch.recover(directory.resolve("7"));
+        SpooledBatch recovered = SpooledBatch.recover(directory.resolve("7"), 0);
         if (whole == 0) {
             assertThat(recovered).isNull();
             assertThat(directory).isEmptyDirectory();
@@ -75,9 +76,40 @@ class SpooledBatchProperties {
         recovered.close();
     }
 
+    @Property(seed = "1", tries = 300)
+    void refusesToSendAWriteThatTheDiskHasChanged(@ForAll long seed, @ForAll boolean afterRestart) throws IOException {
+        Random random = new Random(seed);
+        Path path = directory.resolve("7");
+        SpooledBatch batch = SpooledBatch.create(directory, 7, 42, 9, false, 0);
+        List<Long> starts = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            batch.add(i, 100L * i, Instant.EPOCH, ByteBuffer.allocate(20));
+            starts.add(Files.size(path) - 48);
+        }
+        byte[] bytes = Files.readAllBytes(path);
+        int at = (int) (starts.get(random.nextInt(3)) + random.nextInt(48));
+        bytes[at] = (byte) (bytes[at] ^ (1 << random.nextInt(8)));
+        Files.write(path, bytes);
+        if (afterRestart) {
+            batch.close();
+            batch = SpooledBatch.recover(path, 0);
+        }
+        assertThatIOException().isThrownBy(batch::verify).withMessageContaining("check the disk");
+        batch.close();
+    }
+
+    @Property(seed = "1", tries = 1)
+    void sendsTheWritesOfADaemonWithoutChecksums() throws IOException {
+        ByteBuffer file = ByteBuffer.allocate(63).putLong(42).putLong(9).position(32);
+        file.putLong(2).putLong(5).putLong(1_000_000_000).putInt(3).put(new byte[] {1, 2, 3});
+        SpooledBatch batch = SpooledBatch.recover(Files.write(directory.resolve("7"), file.array()), 0);
+        assertSends(batch, List.of(new Write(5, new byte[] {1, 2, 3})), false, new Random(1));
+        batch.close();
+    }
+
     @Property(seed = "1", tries = 1)
     void staysWithinTheRangesOfOneCall() throws IOException {
-        SpooledBatch batch = SpooledBatch.create(directory, 7, 42, 9, false);
+        SpooledBatch batch = SpooledBatch.create(directory, 7, 42, 9, false, 0);
         for (long offset = 0; batch.accepts(9, false, 1); offset += 2) {
             batch.add(offset, offset, Instant.EPOCH, ByteBuffer.allocate(1));
         }
@@ -85,7 +117,9 @@ class SpooledBatchProperties {
         batch.close();
     }
 
-    private static void assertSends(SpooledBatch batch, List<Write> writes, boolean append, Random random) {
+    private static void assertSends(SpooledBatch batch, List<Write> writes, boolean append, Random random)
+            throws IOException {
+        batch.verify();
         // -1 stands for a byte that is not written.
         int[] expected = new int[10_000];
         Arrays.fill(expected, -1);

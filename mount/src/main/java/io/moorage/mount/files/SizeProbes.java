@@ -1,0 +1,104 @@
+package io.moorage.mount.files;
+
+import io.moorage.mount.remote.Waiter;
+import io.moorage.mount.state.MountCounters.Value;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Sees to it that the kernel has the present size of a file after an open. Thread-safe.
+ *
+ * <p>The kernel asks for the attributes before {@code read} and {@code lseek}, but uses its cached size as it is for {@code sendfile},
+ * {@code splice}, {@code mmap} and {@code RWF_APPEND}. No notification sets that size without waiting for page locks, and the reply to an
+ * open has no attributes. So an open that finds another size fails with ESTALE, and the kernel looks the file up and opens it again.
+ *
+ * <p>The kernel does that only once, the file may have grown again, and a second attempt looks like any other open. Hence each file that
+ * the kernel looks up after any ESTALE is <i>probed</i> for a while: the kernel may not cache its attributes, and gets them from the
+ * cluster. Each open then refreshes the size by its own check of the permissions, and needs no ESTALE.
+ */
+@NullMarked
+final class SizeProbes {
+    /** How long the kernel may take to repeat a call after ESTALE, unless the cluster is slow. */
+    static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final MountContext mount;
+    private final Inodes inodes;
+    private final WriteBack writeBack;
+    private final long inheritedUntil;
+    private volatile long retryUntil;
+
+    SizeProbes(MountContext mount, Inodes inodes, WriteBack writeBack) {
+        this.mount = mount;
+        this.inodes = inodes;
+        this.writeBack = writeBack;
+        retryUntil = mount.clock().nanos() + (mount.counters().get(Value.RETRY_EXPECTED) == 0 ? 0 : RETRY_NANOS);
+        inheritedUntil = retryUntil;
+    }
+
+    /** Notes that the kernel is about to repeat a call, and will not do so again. */
+    synchronized void expectRetry() {
+        retryUntil = mount.clock().nanos() + RETRY_NANOS;
+        mount.counters().set(Value.RETRY_EXPECTED, 1);
+    }
+
+    synchronized void tick() {
+        if (mount.clock().nanos() > retryUntil) {
+            mount.counters().set(Value.RETRY_EXPECTED, 0);
+        }
+    }
+
+    /** Whether a call that arrives now may be the kernel's retry after an ESTALE of the former daemon. */
+    boolean mayBeInheritedRetry() {
+        return mount.clock().nanos() < inheritedUntil;
+    }
+
+    /** Must come before the reply to a lookup. */
+    void lookedUp(Waiter waiter, Inode inode, long arrivedAt) {
+        if (arrivedAt < retryUntil) {
+            if (isSlow(arrivedAt)) {
+                expectRetry();
+            }
+            if (inode.stat().type() == Stat.REGULAR && !mount.isImmutable()) {
+                probe(inode, retryUntil);
+            }
+        }
+        refresh(waiter, inode, arrivedAt);
+    }
+
+    /** For an open that fails with ESTALE. Its retry has no lookup if the file was named by a bind mount or by /proc. */
+    void probe(Inode inode) {
+        probe(inode, mount.clock().nanos() + RETRY_NANOS);
+    }
+
+    private void probe(Inode inode, long until) {
+        inode.kernelSize.probeUntil(until);
+        inode.expireInKernel(mount.expireAttributes());
+    }
+
+    /** If a file is probed, makes sure that its attributes are from after the arrival of a request. Returns whether it is. */
+    boolean refresh(Waiter waiter, Inode inode, long arrivedAt) {
+        if (!inode.kernelSize.isProbed()) {
+            return false;
+        }
+        if (inode.askedAt() < arrivedAt) {
+            inodes.ask(waiter, inode);
+        }
+        if (isSlow(arrivedAt)) {
+            inode.kernelSize.probeUntil(mount.clock().nanos() + RETRY_NANOS);
+        }
+        inode.kernelSize.probed();
+        return true;
+    }
+
+    /** Whether a call has used up so much of the time for a retry that this time must begin anew. */
+    private boolean isSlow(long arrivedAt) {
+        return mount.clock().nanos() - arrivedAt > RETRY_NANOS / 8;
+    }
+
+    /** For an open that has just asked the cluster. */
+    boolean kernelHasSize(Inode inode) {
+        long before = inode.kernelSize.current();
+        return inode.kernelSize.suffices(
+                before, writeBack.effectOn(inode.id()).apply(inode.stat()).size());
+    }
+}
