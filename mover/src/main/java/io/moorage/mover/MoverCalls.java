@@ -57,7 +57,10 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
     private @Nullable Connection connection;
 
     /** False before the first assignment, and after another mover has taken over. */
-    private boolean isInCharge;
+    private volatile boolean isInCharge;
+
+    /** Whether an assignment has described the cluster's upkeep. One that only precedes a wanted job does not. */
+    private volatile boolean hasUpkeep;
 
     MoverCalls(
             @Nullable TlsIdentity identity,
@@ -91,13 +94,28 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
 
     @Override
     public void listJobs(ListJobsRequest request, StreamObserver<JobList> response) {
+        answer(response, () -> listKnown(request.getWithIdle()));
+    }
+
+    /** Refuses rather than report no work and no budget, while the operator has not said what there is to do. */
+    private JobList listKnown(boolean withIdle) {
+        if (!isInCharge) {
+            throw notKnown("the jobs and their budget are not known yet: the mover has just started or was replaced,");
+        }
         // Replication is idle between two rounds also while it sends all the time.
-        answer(
-                response,
-                () -> list(job -> request.getWithIdle()
-                                || job.getState() != JobState.JOB_STATE_IDLE
-                                || job.getBytesPerSecond() > 0)
-                        .build());
+        JobList list = list(job -> withIdle || job.getState() != JobState.JOB_STATE_IDLE || job.getBytesPerSecond() > 0)
+                .build();
+        if (list.getJobsCount() == 0 && !hasUpkeep) {
+            throw notKnown("not all jobs are known yet: the mover has just started,");
+        }
+        return list;
+    }
+
+    private static StatusRuntimeException notKnown(String why) {
+        return Status.FAILED_PRECONDITION
+                .withDescription(why
+                        + " and waits for the operator. If that takes more than a minute, check that the operator runs")
+                .asRuntimeException();
     }
 
     private synchronized JobList accept(MoverAssignment assignment) {
@@ -123,6 +141,9 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
                             new LifecycleWork(cluster, registry))));
         } else if (!former.equals(cluster.freshUpkeep())) {
             runner.wake(SurveyJob.ID);
+        }
+        if (assignment.hasUpkeep()) {
+            hasUpkeep = true;
         }
         JobList.Builder list = list(job -> job.hasOwner() || job.getState() != JobState.JOB_STATE_IDLE);
         present.cold.survey().ifPresent(list::setColdSurvey);

@@ -7,12 +7,14 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.moorage.admin.jobs.MoverClient;
 import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.ClusterAccess;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.JobOwner;
 import io.moorage.protocol.v1.JobSpec;
 import io.moorage.protocol.v1.JobStatus;
@@ -111,7 +113,10 @@ class MoverTest {
     void onlyTheOperatorHandsOverJobs() throws Exception {
         Mover mover = mover();
         MoverClient api = client(mover, PeerRole.API);
-        assertThat(api.list(true).getJobsList()).isEmpty();
+        assertThatThrownBy(() -> api.list(true))
+                .isInstanceOfSatisfying(
+                        MoorageException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ERROR_CODE_UNAVAILABLE))
+                .hasMessageContaining("the jobs and their budget are not known yet");
         assertThatThrownBy(() -> api.assign(assignment())).hasMessageContaining("only for the operator");
         assertThatThrownBy(() -> api.cancel("x")).hasMessageContaining("only for the operator");
         assertThatThrownBy(() -> client(mover, PeerRole.METRICS).list(true)).hasMessageContaining("does not answer");
@@ -140,7 +145,8 @@ class MoverTest {
 
         MoverClient next = client(mover(), PeerRole.OPERATOR);
         next.assign(assignment());
-        await().atMost(Duration.ofMinutes(1)).until(() -> former.list(true).getJobsCount() == 0);
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThatThrownBy(() -> former.list(true)).hasMessageContaining("was replaced"));
         assertThatThrownBy(() -> former.want(spec)).hasMessageContaining("no assignment");
         assertThat(next.want(spec).getKind()).isEqualTo("replication");
     }

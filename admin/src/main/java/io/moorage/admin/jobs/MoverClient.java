@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.NodeConnections;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.CancelJobRequest;
@@ -68,9 +69,16 @@ public final class MoverClient implements AutoCloseable {
         call(stub -> stub.cancelJob(CancelJobRequest.newBuilder().setId(id).build()));
     }
 
+    /** Fails with UNAVAILABLE also if the mover does not know its jobs yet. */
     public JobList list(boolean withIdle) {
-        return call(stub ->
-                stub.listJobs(ListJobsRequest.newBuilder().setWithIdle(withIdle).build()));
+        try {
+            return call(stub -> stub.listJobs(
+                    ListJobsRequest.newBuilder().setWithIdle(withIdle).build()));
+        } catch (MoorageException e) {
+            throw e.code() == ErrorCode.ERROR_CODE_PRECONDITION_FAILED
+                    ? MoorageException.retryable(ErrorCode.ERROR_CODE_UNAVAILABLE, Reasons.of(e), Duration.ofSeconds(2))
+                    : e;
+        }
     }
 
     /** @throws MoorageException UNAVAILABLE if the mover does not answer */
