@@ -29,6 +29,8 @@ final class ClusterConditions {
     private static final Set<String> RECORDED_REASONS =
             Set.of("GroupsBlocked", "InvalidSchedule", "ScaleDownRefused", "NameTaken", "RejectedByKubernetes");
 
+    private static final Set<String> BLOCKING_REASONS = Set.of("RejectedByKubernetes", "NameTaken", "AwaitingRestore");
+
     static final String DISKS_FILLING = "DisksFilling";
     static final String UPDATE_STUCK = "UpdateStuck";
     static final String MOVER_NOT_RUNNING = "MoverNotRunning";
@@ -79,13 +81,20 @@ final class ClusterConditions {
                                 .map(DeploymentStatus::getReadyReplicas)
                                 .orElse(0)
                         > 0;
-        if (!leaderless.isEmpty()) {
+        Optional<Explanation> blocker = round.nodeRefusal
+                .map(why -> new Explanation(PodRefusals.REASON, why))
+                .or(() -> findBlocker(round).filter(any -> round.nodePods.isEmpty() || round.tls == null));
+        if (!leaderless.isEmpty() && blocker.isPresent()) {
+            conditions.set(Moorage.READY, false, blocker.get());
+        } else if (!leaderless.isEmpty()) {
             conditions.set(
                     Moorage.READY,
                     false,
                     podProblem.isPresent() ? "PodsNotRunning" : "GroupsNotReady",
                     podProblem.orElse(leaderless.size() + " of " + groups.size()
                             + " groups have no leader, for example group " + leaderless.get(0)));
+        } else if (!apiAnswers && round.apiRefusal.isPresent()) {
+            conditions.set(Moorage.READY, false, PodRefusals.REASON, round.apiRefusal.get());
         } else if (!apiAnswers) {
             conditions.set(
                     Moorage.READY,
@@ -102,11 +111,25 @@ final class ClusterConditions {
         }
     }
 
+    /** Finds what keeps the operator from creating or changing an object. */
+    private static Optional<Explanation> findBlocker(ClusterRound round) {
+        return round.problems.stream()
+                .filter(problem -> BLOCKING_REASONS.contains(problem.reason()))
+                .findFirst();
+    }
+
     private static void setProgressing(StatusConditions conditions, ClusterRound round, boolean paused) {
         Optional<String> stuck = round.update.flatMap(RollingUpdate::stuck);
         Optional<UpdateStatus> update = round.update.flatMap(RollingUpdate::status);
+        Optional<Explanation> blocker = round.nodeRefusal
+                .or(() -> round.apiRefusal)
+                .or(() -> round.moverRefusal)
+                .map(why -> new Explanation(PodRefusals.REASON, why))
+                .or(() -> findBlocker(round));
         if (paused) {
             conditions.set(Moorage.PROGRESSING, false, "Paused", "the operator changes nothing while it is paused");
+        } else if (blocker.isPresent()) {
+            conditions.set(Moorage.PROGRESSING, false, blocker.get());
         } else if (stuck.isPresent()) {
             conditions.set(Moorage.PROGRESSING, false, UPDATE_STUCK, stuck.get());
         } else if (round.updateWaits) {
@@ -148,7 +171,10 @@ final class ClusterConditions {
                 .filter(node -> node.state().equals("Full"))
                 .map(NodeStatus::name)
                 .toList();
-        if (!round.problems.isEmpty()) {
+        if (round.nodeRefusal.isPresent()) {
+            // Other problems, such as groups that cannot be created, follow from this one.
+            conditions.set(Moorage.DEGRADED, true, PodRefusals.REASON, round.nodeRefusal.get());
+        } else if (!round.problems.isEmpty()) {
             Explanation first = round.problems.get(0);
             conditions.set(Moorage.DEGRADED, true, first.reason(), first.message());
         } else if (podProblem.isPresent()) {
@@ -164,6 +190,8 @@ final class ClusterConditions {
                             + "; raise spec.storage.size or spec.nodes, or delete data");
         } else if (!round.groupProblems.isEmpty()) {
             conditions.set(Moorage.DEGRADED, true, "ReplicasNotReady", round.groupProblems.get(0));
+        } else if (round.apiRefusal.isPresent()) {
+            conditions.set(Moorage.DEGRADED, true, PodRefusals.REASON, round.apiRefusal.get());
         } else if (round.moverProblem.isPresent()) {
             conditions.set(
                     Moorage.DEGRADED,

@@ -17,6 +17,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.GroupIds;
+import io.moorage.operator.common.Names;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.time.Instant;
@@ -55,6 +56,12 @@ final class ClusterRound {
 
     /** Why the pod of the mover cannot run; empty if it runs or is starting. */
     final Optional<String> moverProblem;
+
+    /** Why Kubernetes does not create a pod of a storage node, of an API server, and of the mover. */
+    Optional<String> nodeRefusal = Optional.empty();
+
+    final Optional<String> apiRefusal;
+    final Optional<String> moverRefusal;
 
     /** How the cluster differs from its spec. */
     final List<Explanation> problems = new ArrayList<>();
@@ -103,6 +110,10 @@ final class ClusterRound {
         this.groupProblems = groupProblems();
         this.moverProblem =
                 PodProblems.ofMover(informers.get(cluster, Deployment.class), informers.get(cluster, Pod.class), now);
+        this.apiRefusal = PodRefusals.ofDeployment(informers.get(cluster, Deployment.class), Names.API_SERVER)
+                .map(why -> "Kubernetes cannot create the pod of an API server: " + why);
+        this.moverRefusal = PodRefusals.ofDeployment(informers.get(cluster, Deployment.class), Names.MOVER)
+                .map(why -> "Kubernetes cannot create the pod of the mover: " + why);
         this.turn = UpdateTurn.unchanged(cluster);
     }
 

@@ -51,12 +51,8 @@ final class PodProblems {
         if (!present.isEmpty()) {
             return first(present, List.of());
         }
-        Stream<String> refusals = deployments.stream()
-                .filter(deployment -> Names.isOf(deployment, Names.MOVER) && deployment.getStatus() != null)
-                .flatMap(deployment -> deployment.getStatus().getConditions().stream())
-                .filter(condition ->
-                        "ReplicaFailure".equals(condition.getType()) && "True".equals(condition.getStatus()))
-                .map(condition -> "Kubernetes cannot create its pod: " + condition.getMessage());
+        Stream<String> refusals = PodRefusals.ofDeployment(deployments, Names.MOVER).stream()
+                .map(why -> "Kubernetes cannot create its pod: " + why);
         // With the strategy Recreate, a pod of a new template waits until all former pods are gone.
         Stream<String> stuck = movers.stream()
                 .map(Pod::getMetadata)

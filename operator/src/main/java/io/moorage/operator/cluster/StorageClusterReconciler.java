@@ -196,6 +196,9 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         NodeCount nodeCount = NodeCount.decide(cluster, replicas, snapshot);
         ClusterRound round = new ClusterRound(cluster, tls.status(), snapshot, podsByIsNode, nodeCount, informers, now);
         round.draining.addAll(MachineDrains.nodesToEmpty(cluster, round.nodePods, context.getClient()));
+        round.nodeRefusal = informers.get(cluster, StatefulSet.class).stream()
+                .flatMap(set -> PodRefusals.ofStatefulSet(set, round.nodePods, context.getClient()).stream())
+                .findFirst();
         round.busy = tls.busy();
         tls.problem().ifPresent(problem -> round.report(events, problem.reason(), problem.message()));
         scrubs.reportDamage(cluster, snapshot.nodes());

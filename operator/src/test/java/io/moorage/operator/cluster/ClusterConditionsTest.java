@@ -3,6 +3,8 @@ package io.moorage.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Condition;
+import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.EventBuilder;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
@@ -91,6 +93,31 @@ class ClusterConditionsTest {
                         .conditions(conditions.list())
                         .build());
         return TestKubernetes.show(conditions.list(), Moorage.SPACE_LOW);
+    }
+
+    @Test
+    void quotesTheLastRefusalOfAPodUntilItIsCreated() {
+        String quota =
+                "create Pod c-node-1 in StatefulSet c-node failed error: failed quota: team: must specify limits.cpu";
+        Event refused = event("FailedCreate", quota, 5);
+        Event claim =
+                event("SuccessfulCreate", "create Claim data-c-node-1 Pod c-node-1 in StatefulSet c-node success", 5);
+        Event created = event("SuccessfulCreate", "Create Pod c-node-1 in StatefulSet c-node successful", 5);
+        Event earlier = event("SuccessfulCreate", created.getMessage(), 4);
+
+        assertThat(PodRefusals.lastFailure("c-node-1", List.of(earlier, refused, claim)))
+                .contains(quota);
+        assertThat(PodRefusals.lastFailure("c-node-1", List.of(refused, created)))
+                .isEmpty();
+        assertThat(PodRefusals.lastFailure("c-node-10", List.of(refused))).isEmpty();
+    }
+
+    private static Event event(String reason, String message, int second) {
+        return new EventBuilder()
+                .withReason(reason)
+                .withMessage(message)
+                .withLastTimestamp(Instant.ofEpochSecond(second).toString())
+                .build();
     }
 
     @Test

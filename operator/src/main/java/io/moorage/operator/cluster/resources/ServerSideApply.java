@@ -11,6 +11,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.protocol.Reasons;
+import java.net.HttpURLConnection;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -28,24 +29,37 @@ final class ServerSideApply {
 
     private ServerSideApply() {}
 
-    /** @throws UnappliableException Kubernetes rejects the object as invalid */
+    /** @throws UnappliableException Kubernetes rejects the object */
     static <R extends HasMetadata> R apply(KubernetesClient client, R desired, String fieldManager) {
         try {
             return applyOnce(client, desired, fieldManager);
         } catch (KubernetesClientException e) {
-            if (INVALID_OBJECT.contains(e.getCode())) {
-                if (desired instanceof Service service && replacePorts(client, service, fieldManager)) {
+            if (isRefusal(e)) {
+                if (INVALID_OBJECT.contains(e.getCode())
+                        && desired instanceof Service service
+                        && replacePorts(client, service, fieldManager)) {
                     return applyOnce(client, desired, fieldManager);
                 }
-                throw new UnappliableException(
-                        "RejectedByKubernetes",
-                        "Kubernetes rejects " + name(desired) + ": "
-                                + (e.getStatus() == null
-                                        ? Reasons.of(e)
-                                        : e.getStatus().getMessage()));
+                throw rejection(desired, e);
             }
             throw e;
         }
+    }
+
+    /** Whether validation or admission has refused a write. A quota answers 403, and a webhook that cannot be called 500. */
+    static boolean isRefusal(KubernetesClientException failure) {
+        return INVALID_OBJECT.contains(failure.getCode())
+                || failure.getCode() == HttpURLConnection.HTTP_FORBIDDEN
+                || String.valueOf(failure.getMessage()).contains("failed calling webhook");
+    }
+
+    static UnappliableException rejection(HasMetadata object, KubernetesClientException failure) {
+        return new UnappliableException(
+                "RejectedByKubernetes",
+                "Kubernetes rejects " + name(object) + ": "
+                        + (failure.getStatus() == null
+                                ? Reasons.of(failure)
+                                : failure.getStatus().getMessage()));
     }
 
     private static <R extends HasMetadata> R applyOnce(KubernetesClient client, R desired, String fieldManager) {
