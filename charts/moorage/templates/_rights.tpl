@@ -59,15 +59,16 @@ In Kubernetes, a subject can grant only the permissions that it holds.
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, patch, delete]
+# Only its events say why a StatefulSet cannot create a pod.
 - apiGroups: [""]
   resources: [events]
-  verbs: [get, create, patch]
+  verbs: [get, list, create, patch]
 {{- end -}}
 
-{{/* Permissions for objects without a namespace: zones and cordons of machines, and whether a StorageClass allows volume expansion. */}}
+{{/* Permissions for objects without a namespace: zones and cordons of machines, the claims of Volumes, and whether a StorageClass allows volume expansion. */}}
 {{- define "moorage.clusterRights" -}}
 - apiGroups: [""]
-  resources: [nodes]
+  resources: [nodes, persistentvolumes]
   verbs: [get, list, watch]
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses]

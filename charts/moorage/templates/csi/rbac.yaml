@@ -122,6 +122,51 @@ metadata:
 spec:
   policyName: {{ $global | quote }}
   validationActions: [Deny]
+---
+# The operator annotates the Volumes of bound claims. Unlike a finalizer, this policy never delays the deletion of a namespace.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $global }}-claims
+  labels:
+    {{- include "moorage.hookLabels" $context | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [moorage.io]
+        apiVersions: ["*"]
+        resources: [volumes]
+        operations: [DELETE]
+  matchConditions:
+    # The controller deletes a Volume when its claim is gone, which the operator may not have seen yet.
+    - name: not-by-csi-controller
+      expression: request.userInfo.username != 'system:serviceaccount:{{ .Release.Namespace }}:{{ $name }}-controller'
+  validations:
+    - expression: >-
+        !oldObject.metadata.?annotations[?'moorage.io/bound-claim'].hasValue()
+        || oldObject.metadata.?annotations[?'moorage.io/allow-deletion'].orValue('') == 'true'
+        || has(namespaceObject.metadata.deletionTimestamp)
+      messageExpression: >-
+        'the Volume is bound to PersistentVolumeClaim ' + oldObject.metadata.annotations['moorage.io/bound-claim']
+        + '; delete the claim first, or annotate the Volume with moorage.io/allow-deletion=true'
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $global }}-claims
+  labels:
+    {{- include "moorage.hookLabels" $context | nindent 4 }}
+spec:
+  policyName: {{ $global }}-claims
+  validationActions: [Deny]
+  {{- with $watched }}
+  matchResources:
+    namespaceSelector:
+      matchExpressions:
+        - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }}}
+  {{- end }}
 {{- include "moorage.csi.role" (merge (dict "name" $global "rules" (include "moorage.csi.sidecarRights" .)) $context) }}
 {{- $leases := "- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update]}" }}
 {{- include "moorage.csi.role" (merge (dict "name" (printf "%s-leader" $name) "namespace" .Release.Namespace "rules" $leases) $context) }}

@@ -23,5 +23,17 @@ public final class VolumeMarks {
     /** Annotation: if "false", a new Volume adopts the data of a deleted one without its settings, except Object Lock. */
     public static final String INHERIT_SETTINGS = "moorage.io/inherit-settings";
 
+    /** Label of the resources of a claim: the name of the CSI driver that manages them. */
+    public static final String CSI_DRIVER = "moorage.io/csi-driver";
+
+    /** Annotation that the operator writes: NAMESPACE/NAME of a PersistentVolumeClaim that is bound to the Volume. It prevents deletion. */
+    public static final String BOUND_CLAIM = "moorage.io/bound-claim";
+
+    /** Annotation: if "true", the Volume can be deleted although a claim is bound to it. */
+    public static final String ALLOW_DELETION = "moorage.io/allow-deletion";
+
+    /** Annotation that the operator writes: the PersistentVolume for whose reclaim policy it has changed spec.deletionPolicy to Retain. */
+    public static final String RETAINED_FOR = "moorage.io/retained-for";
+
     private VolumeMarks() {}
 }

@@ -29,6 +29,7 @@ import io.moorage.crds.StorageClusterStatus.DeletedVolume;
 import io.moorage.crds.StorageClusterStatusBuilder;
 import io.moorage.crds.StorageSpecBuilder;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeMarks;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.crds.VolumeStatusBuilder;
 import io.moorage.protocol.GroupId;
@@ -190,6 +191,24 @@ class KubernetesRestTest {
             assertStatus(rest.send("DELETE", "/storage/volumes/again?force=true", null), 204);
             operator.setPaused(false);
         }
+    }
+
+    @Test
+    void volumeOfABoundClaimIsDeletedOnlyOnPurpose() throws Exception {
+        assertStatus(rest.send("POST", "/storage/volumes", "{\"name\":\"claimed\"}"), 201);
+        assertStatus(rest.send("PUT", "/storage/volumes/claimed/files/a", "x"), 201);
+        annotate("claimed", VolumeMarks.BOUND_CLAIM, "shop/uploads");
+        assertProblem(rest.send("DELETE", "/storage/volumes/claimed?force=true", null), 423, "locked");
+        assertStatus(rest.send("GET", "/storage/volumes/claimed/files/a", null), 200);
+        annotate("claimed", VolumeMarks.ALLOW_DELETION, "true");
+        assertStatus(rest.send("DELETE", "/storage/volumes/claimed?force=true", null), 204);
+    }
+
+    private void annotate(String volume, String name, String value) {
+        admin.resource(resource(volume)).unlock().edit(present -> {
+            present.getMetadata().getAnnotations().put(name, value);
+            return present;
+        });
     }
 
     @Test

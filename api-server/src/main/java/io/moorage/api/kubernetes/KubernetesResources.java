@@ -146,6 +146,7 @@ final class KubernetesResources implements ResourceAccess {
     @Override
     public void deleteVolume(String name) {
         Volume deleted = change(name, "delete", (resource, volume) -> {
+            VolumeDeletion.checkIsUnclaimed(volume);
             resource.lockResourceVersion(volume.getMetadata().getResourceVersion())
                     .delete();
             return volume;

@@ -6,10 +6,13 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeMarks;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MetadataItem;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -54,6 +57,7 @@ final class VolumeDeletion {
                     if (!watch.belongsToCluster(volume)) {
                         throw VolumeResources.notFound(name);
                     }
+                    checkIsUnclaimed(volume);
                     // The data first: if the name were free before, a new volume could adopt the data and lose it.
                     VolumeResources.home(volume)
                             .ifPresentOrElse(home -> deleteData(home, force), () -> deletePendingClone(volume, force));
@@ -65,6 +69,20 @@ final class VolumeDeletion {
         Optional<Volume> left = awaitGone(name, deleted, end);
         live.invalidate();
         return left;
+    }
+
+    /** Throws LOCKED while a PersistentVolumeClaim is bound to the volume. The chart's admission policy has the same rule. */
+    static void checkIsUnclaimed(Volume volume) {
+        Map<String, String> marks =
+                Objects.requireNonNullElse(volume.getMetadata().getAnnotations(), Map.of());
+        if (marks.containsKey(VolumeMarks.BOUND_CLAIM) && !"true".equals(marks.get(VolumeMarks.ALLOW_DELETION))) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_LOCKED,
+                    "volume '" + volume.getMetadata().getName() + "' is bound to PersistentVolumeClaim "
+                            + marks.get(VolumeMarks.BOUND_CLAIM)
+                            + "; delete the claim first, or annotate the Volume with "
+                            + VolumeMarks.ALLOW_DELETION + "=true");
+        }
     }
 
     /** Deletes the data of a clone that the status does not name yet. Otherwise the next volume of its name could adopt it. */

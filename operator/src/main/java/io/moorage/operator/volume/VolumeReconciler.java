@@ -18,7 +18,9 @@ import io.javaoperatorsdk.operator.processing.retry.GradualRetry;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageUser;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeMarks;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.operator.backup.VolumeRestores;
 import io.moorage.operator.common.ApiEndpoints;
@@ -74,6 +76,8 @@ public final class VolumeReconciler implements Reconciler<Volume> {
     private final VolumeLifecycle lifecycle;
     private final SnapshotLifecycle snapshotLifecycle;
     private volatile IndexerResourceCache<Volume> cache;
+    private volatile PersistentVolumes persistentVolumes;
+    private final ClaimBinding claims;
     private final SizeAdmission sizes = new SizeAdmission(namespace -> cache.list(namespace));
     private final RetryDelays retryDelays = new RetryDelays();
     private final Map<String, Instant> statusWrittenByUid = new ConcurrentHashMap<>();
@@ -91,13 +95,24 @@ public final class VolumeReconciler implements Reconciler<Volume> {
         this.events = events;
         this.clock = clock;
         this.lifecycle = new VolumeLifecycle(catalogs, restores, events, sizes);
+        this.claims = new ClaimBinding(events);
         this.snapshotLifecycle = new SnapshotLifecycle(catalogs, events);
     }
 
     @Override
     public List<EventSource<?, Volume>> prepareEventSources(EventSourceContext<Volume> context) {
         cache = context.getPrimaryCache();
+        persistentVolumes =
+                new PersistentVolumes(context.getClient(), id -> cache.get(id).isPresent());
         return List.of(
+                persistentVolumes,
+                new InformerEventSource<>(
+                        InformerEventSourceConfiguration.from(StorageUser.class, Volume.class)
+                                .withName("users-of-claims")
+                                .withLabelSelector(VolumeMarks.CSI_DRIVER)
+                                .withSecondaryToPrimaryMapper(user -> Set.of(ResourceID.fromResource(user)))
+                                .build(),
+                        context),
                 ReferenceWatch.create(
                         context,
                         StorageCluster.class,
@@ -151,6 +166,18 @@ public final class VolumeReconciler implements Reconciler<Volume> {
             sites.pause(volume);
             return UpdateControl.noUpdate();
         }
+        return step(followClaims(volume, context), cluster, context);
+    }
+
+    private Volume followClaims(Volume volume, Context<Volume> context) {
+        return persistentVolumes
+                .of(volume)
+                .map(naming -> claims.step(
+                        volume, naming, context.getSecondaryResource(StorageUser.class), context.getClient()))
+                .orElse(volume);
+    }
+
+    private UpdateControl<Volume> step(Volume volume, Optional<StorageCluster> cluster, Context<Volume> context) {
         Instant now = clock.instant();
         Optional<VolumeAssessment> assessed = cluster.isEmpty()
                 ? Optional.of(VolumeAssessment.unavailable(clusterNotFound(volume)))
@@ -176,6 +203,15 @@ public final class VolumeReconciler implements Reconciler<Volume> {
         Duration next = VolumeEncryption.isChanging(status)
                 ? KEY_CHANGE_INTERVAL
                 : retryDelays.until(assessment.next(), volume);
+        if (assessment.volume().isPresent()
+                && (volume.getStatus() == null || volume.getStatus().volumeId() == null)
+                && persistentVolumes
+                        .of(volume)
+                        .filter(naming -> !naming.isEmpty())
+                        .isPresent()) {
+            // The volume of a claim is back. ClaimBinding needs a round with this status.
+            next = retryDelays.soon();
+        }
         if (assessment.ready()) {
             ScheduledSnapshots snapshots = new ScheduledSnapshots(
                     context.getClient(), snapshot -> snapshotLifecycle.release(snapshot, name -> cluster), events);

@@ -199,6 +199,9 @@ public final class BucketOperations {
         try {
             plane.deleteVolume(bucket.name(), false);
         } catch (MoorageException e) {
+            if (e.code() == ErrorCode.ERROR_CODE_LOCKED) {
+                throw new S3Exception(S3ErrorCode.ACCESS_DENIED, "Access Denied because " + e.getMessage());
+            }
             throw e.code() == ErrorCode.ERROR_CODE_NOT_EMPTY
                     ? new S3Exception(S3ErrorCode.BUCKET_NOT_EMPTY).with("BucketName", bucket.name())
                     : e;
