@@ -40,6 +40,7 @@ nav:
       - how-to/save-space.md
       - how-to/cache-hot-data.md
       - how-to/go-back-in-time.md
+      - how-to/restore-kubernetes-resources.md
       - how-to/back-up-and-restore.md
       - how-to/replicate-to-a-second-site.md
       - how-to/move-cold-data-to-an-object-store.md

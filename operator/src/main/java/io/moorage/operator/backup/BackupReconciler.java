@@ -1,5 +1,8 @@
 package io.moorage.operator.backup;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.api.config.informer.Informer;
@@ -21,6 +24,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.Origin;
 import io.moorage.operator.common.RetryDelays;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.mover.Movers;
@@ -37,6 +41,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * Reconciles Backups: has the cluster's mover copy the volume, and reports the progress. The mover tries a failed copy again until the
@@ -52,6 +58,13 @@ import java.util.List;
 public final class BackupReconciler implements Reconciler<Backup> {
     /** Reason of a Ready condition: the backup was given up. */
     static final String GIVEN_UP = "DeadlineExceeded";
+
+    /** Annotation: the status of a Backup that has ended, with its first {@link #SAVED_KEYS} unreadable keys. */
+    private static final String RESULT = "moorage.io/result";
+
+    private static final int SAVED_KEYS = 10;
+    private static final ObjectMapper JSON =
+            new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
     private static final String COPYING = "Copying";
     private static final String FAILED = "CopyFailed";
@@ -97,7 +110,14 @@ public final class BackupReconciler implements Reconciler<Backup> {
         if (context.isPrimaryResourceDeleted() || hasEnded(backup)) {
             movers.cancel(backup, job);
             retryDelays.forget(backup);
+            if (!context.isPrimaryResourceDeleted()) {
+                saveResult(backup);
+            }
             return UpdateControl.noUpdate();
+        }
+        Optional<BackupStatus> saved = savedResult(backup);
+        if (saved.isPresent()) {
+            return write(backup, saved.get(), Duration.ZERO);
         }
         if (backup.isMarkedForDeletion() || CustomResources.isPaused(backup)) {
             return UpdateControl.noUpdate();
@@ -140,12 +160,36 @@ public final class BackupReconciler implements Reconciler<Backup> {
                             + backup.getSpec().deadline()
                             + (why.reason().equals(COPYING) ? "" : "; the last attempt failed: " + why.message()));
             events.warning(backup, givenUp.reason(), givenUp.message());
-            return write(backup, conditions(backup, status, givenUp, StatusConditions.IDLE, now), Duration.ZERO);
+            return write(backup, conditions(backup, status, givenUp, StatusConditions.IDLE, now), CLEAN_UP_DELAY);
         }
         if (why.reason().equals(FAILED)) {
             events.warning(backup, why.reason(), why.message());
         }
         return write(backup, conditions(backup, status, why, why, now), next);
+    }
+
+    /** Without its status, a Backup that is restored with Kubernetes would copy the present state under its former name. */
+    private void saveResult(Backup backup) {
+        BackupStatus brief = BackupStatusBuilder.builder(backup.getStatus())
+                .unreadable(backup.getStatus().unreadable().stream()
+                        .limit(SAVED_KEYS)
+                        .toList())
+                .build();
+        Origin.record(
+                backup,
+                kubernetes,
+                Map.of(RESULT, kubernetes.getKubernetesSerialization().asJson(brief)));
+    }
+
+    private static Optional<BackupStatus> savedResult(Backup backup) {
+        String result = CustomResources.annotations(backup).get(RESULT);
+        try {
+            return result == null || !Origin.isRestored(backup)
+                    ? Optional.empty()
+                    : Optional.ofNullable(JSON.readValue(result, BackupStatus.class));
+        } catch (JsonProcessingException e) {
+            return Optional.empty();
+        }
     }
 
     private BackupStatus conditions(

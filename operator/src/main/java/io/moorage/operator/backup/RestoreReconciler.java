@@ -27,6 +27,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.Origin;
 import io.moorage.operator.common.RetryDelays;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.mover.Movers;
@@ -91,6 +92,9 @@ public final class RestoreReconciler implements Reconciler<Restore> {
     @Override
     public UpdateControl<Restore> reconcile(Restore cached, Context<Restore> context) {
         String uid = cached.getMetadata().getUid();
+        if (!context.isPrimaryResourceDeleted()) {
+            Origin.record(cached, kubernetes);
+        }
         // The cache may lack the last status, and a step must not start from an earlier one.
         Restore restore = context.isPrimaryResourceDeleted() || hasEnded(cached)
                 ? null
@@ -107,6 +111,15 @@ public final class RestoreReconciler implements Reconciler<Restore> {
         RestoreStatusBuilder status = restore.getStatus() == null
                 ? RestoreStatusBuilder.builder().startTime(now().toString())
                 : RestoreStatusBuilder.builder(restore.getStatus());
+        if (Origin.isRestored(restore)) {
+            return end(
+                    restore,
+                    status,
+                    new Explanation(
+                            REFUSED,
+                            "it is a copy of an earlier Restore, and would overwrite what was written since. To restore again,"
+                                    + " create it without the annotation " + Origin.ANNOTATION));
+        }
         Explanation why;
         Duration next = CopyProgress.POLL_INTERVAL;
         try {

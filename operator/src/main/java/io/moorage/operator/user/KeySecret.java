@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.moorage.crds.StorageUser;
 import io.moorage.operator.common.CustomResources;
+import io.moorage.operator.common.DerivedNames;
 import io.moorage.operator.common.Names;
 import io.moorage.protocol.Hashes;
 import java.nio.charset.StandardCharsets;
@@ -161,10 +162,22 @@ record KeySecret(
                 .build();
     }
 
-    /** The user's name, or its uid if the name is longer than labels may be. */
     private static String label(StorageUser user) {
-        String name = user.getMetadata().getName();
-        return name.length() <= 63 ? name : user.getMetadata().getUid();
+        return DerivedNames.labelValue(user.getMetadata().getName());
+    }
+
+    /**
+     * Whether the operator wrote a Secret for this user. A restore drops the owner; then the labels must name this user and its cluster, and
+     * the keys must match their fingerprint. A Secret of a deleted namesake is not adopted: its keys end with it.
+     */
+    static boolean belongsTo(Secret secret, StorageUser user) {
+        Map<String, String> labels = CustomResources.labels(secret);
+        return secret.hasOwnerReferenceFor(user)
+                || secret.getMetadata().getOwnerReferences().isEmpty()
+                        && Names.OPERATOR.equals(labels.get(Names.MANAGED_BY))
+                        && label(user).equals(labels.get(USER_LABEL))
+                        && user.getSpec().clusterRef().name().equals(labels.get(Names.CLUSTER_LABEL))
+                        && read(secret).isPresent();
     }
 
     /** Whether a Secret has everything that is to be applied. Ignores what others added to it. */
@@ -173,6 +186,7 @@ record KeySecret(
         boolean isOutdated = Stream.of(FORMER_SECRET, TRUSTED)
                 .anyMatch(entry -> data.containsKey(entry) && !desired.getData().containsKey(entry));
         return !isOutdated
+                && !actual.getMetadata().getOwnerReferences().isEmpty()
                 && data.entrySet().containsAll(desired.getData().entrySet())
                 && CustomResources.labels(actual)
                         .entrySet()

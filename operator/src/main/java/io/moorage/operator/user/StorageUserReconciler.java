@@ -1,6 +1,7 @@
 package io.moorage.operator.user;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
@@ -12,6 +13,7 @@ import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
 import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
+import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
 import io.javaoperatorsdk.operator.processing.retry.GradualRetry;
@@ -27,6 +29,7 @@ import io.moorage.operator.common.CustomResources.UserChangeFilter;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.Origin;
 import io.moorage.operator.common.ReferenceWatch;
 import io.moorage.operator.common.RetryDelays;
 import io.moorage.operator.common.StatusConditions;
@@ -38,6 +41,9 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reconciles StorageUsers: creates their access keys in a Secret, rotates them on request, and removes former keys when
@@ -86,8 +92,18 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                         InformerEventSourceConfiguration.from(Secret.class, StorageUser.class)
                                 .withName("secrets-of-users")
                                 .withLabelSelector(KeySecret.USER_LABEL)
+                                .withSecondaryToPrimaryMapper(StorageUserReconciler::usersOf)
                                 .build(),
                         context));
+    }
+
+    /** A restored Secret has only its label, and a label may have only the beginning of a long name. */
+    private static Set<ResourceID> usersOf(Secret secret) {
+        return Stream.concat(
+                        secret.getMetadata().getOwnerReferences().stream().map(OwnerReference::getName),
+                        Stream.ofNullable(CustomResources.labels(secret).get(KeySecret.USER_LABEL)))
+                .map(name -> new ResourceID(name, secret.getMetadata().getNamespace()))
+                .collect(Collectors.toSet());
     }
 
     @Override
@@ -112,12 +128,17 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                 .inNamespace(namespace)
                 .withName(secretName)
                 .get();
-        if (actual != null && !actual.hasOwnerReferenceFor(user)) {
+        if (actual != null && !KeySecret.belongsTo(actual, user)) {
             return refuse(
                     user,
                     "SecretNotOurs",
                     "Secret " + secretName + " exists and does not belong to this StorageUser; delete the Secret, or"
                             + " create the StorageUser anew with another spec.secretName");
+        }
+        if (actual == null
+                && (user.getStatus() == null || user.getStatus().accessKeyId() == null)
+                && Origin.isRestoredWithin(Origin.SECRET_PATIENCE, user, clock.instant())) {
+            return refuse(user, "AwaitingRestore", Origin.awaiting("Secret " + secretName));
         }
         KeySecret keys;
         try {
@@ -142,6 +163,10 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                             .build());
         }
         warnOfIdleGrants(user);
+        if (actual != null && !actual.hasOwnerReferenceFor(user)) {
+            events.normal(user, "KeysAdopted", "adopted the access key " + keys.keys() + " in Secret " + secretName);
+        }
+        Origin.record(user, context.getClient());
         UpdateControl<StorageUser> control = write(user, status(user, keys));
         keys.formerUntil().ifPresent(until -> control.rescheduleAfter(RetryDelays.timer(clock.instant(), until)));
         return control;

@@ -11,6 +11,7 @@ import io.moorage.crds.VolumeStatus;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.GroupIds;
+import io.moorage.operator.common.Origin;
 import io.moorage.operator.volume.SnapshotLifecycle.SnapshotStep;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
@@ -64,20 +65,16 @@ final class ClusterWideSnapshots {
         }
         List<Pin> pins = new ArrayList<>();
         String pinName = SnapshotLifecycle.pinName(snapshot);
+        boolean isRestored = Origin.isRestored(snapshot);
         // One read for each group, so that a retry writes no log entries for the volumes that are done.
         Map<GroupId, List<Pin>> existing = new HashMap<>();
         List<String> failures = forEachVolume(snapshot, cluster, kubernetes, (group, volume) -> {
             VolumeOperations operations = catalogs.operations(cluster);
-            pins.add(
-                    existing
-                            .computeIfAbsent(
-                                    group,
-                                    id -> operations.volumesWithSnapshots(id).getSnapshotsList())
-                            .stream()
-                            .filter(pin ->
-                                    pin.getVolumeId() == volume && pin.getName().equals(pinName))
-                            .findFirst()
-                            .orElseGet(() -> operations.pin(group, volume, pinName)));
+            List<Pin> stored = existing.computeIfAbsent(
+                    group, id -> operations.volumesWithSnapshots(id).getSnapshotsList());
+            SnapshotLifecycle.findPin(stored, volume, snapshot)
+                    .or(() -> isRestored ? Optional.empty() : Optional.of(operations.pin(group, volume, pinName)))
+                    .ifPresent(pins::add);
         });
         if (status.creationTime() == null) {
             // Also if some volumes failed, so that an incomplete snapshot expires too.
@@ -94,7 +91,9 @@ final class ClusterWideSnapshots {
                             + String.join("; ", failures.subList(0, Math.min(SHOWN_FAILURES, failures.size()))));
         }
         if (pins.isEmpty()) {
-            return SnapshotStep.waiting("VolumeNotFound", "StorageCluster " + name + " has no Volume yet");
+            return isRestored && !volumesOf(snapshot, kubernetes).isEmpty()
+                    ? SnapshotStep.lost()
+                    : SnapshotStep.waiting("VolumeNotFound", "StorageCluster " + name + " has no Volume yet");
         }
         long bytes = pins.stream().mapToLong(Pin::getLogicalBytes).sum();
         status.entries(pins.stream().mapToLong(Pin::getEntries).sum()).restoreSize(new Quantity(Long.toString(bytes)));

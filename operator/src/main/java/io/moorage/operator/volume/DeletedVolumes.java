@@ -1,5 +1,6 @@
 package io.moorage.operator.volume;
 
+import com.google.common.collect.Comparators;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Namespace;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -15,6 +16,7 @@ import io.moorage.crds.Volume;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.GoDuration;
+import io.moorage.operator.common.Origin;
 import io.moorage.operator.common.StoredLabels;
 import io.moorage.operator.keys.NotedVolumes;
 import io.moorage.protocol.ByteSize;
@@ -63,6 +65,9 @@ public final class DeletedVolumes {
     private static final Logger LOG = LoggerFactory.getLogger(DeletedVolumes.class);
     /** How often to compare while no resource is created or deleted. */
     private static final Duration INTERVAL = Duration.ofSeconds(30);
+
+    /** For so long after a StorageCluster was restored from a backup of Kubernetes, its Volumes and Snapshots may still follow. */
+    private static final Duration RESTORE_TIME = Duration.ofHours(1);
 
     private static final int MAX_LISTED = 100;
 
@@ -165,7 +170,7 @@ public final class DeletedVolumes {
     private static Set<String> uids(Collection<Volume> volumes, Collection<Snapshot> snapshots) {
         Set<String> uids = new HashSet<>();
         volumes.forEach(volume -> uids.add(volume.getMetadata().getUid()));
-        snapshots.forEach(snapshot -> uids.add(snapshot.getMetadata().getUid()));
+        snapshots.forEach(snapshot -> uids.add(Origin.uid(snapshot)));
         return uids;
     }
 
@@ -185,7 +190,9 @@ public final class DeletedVolumes {
             this.volumeNames = volumeNames;
             this.uids = uids;
             this.now = now;
-            this.keep = GoDuration.parse(cluster.getSpec().keepDeletedFor());
+            this.keep = Comparators.max(
+                    GoDuration.parse(cluster.getSpec().keepDeletedFor()),
+                    Origin.isRestoredWithin(RESTORE_TIME, cluster, now) ? RESTORE_TIME : Duration.ZERO);
             this.operations = catalogs.operations(cluster);
         }
 
@@ -369,7 +376,7 @@ public final class DeletedVolumes {
                                         .list()
                                         .getItems())
                                 .stream()
-                                .map(snapshot -> snapshot.getMetadata().getUid())
+                                .map(Origin::uid)
                                 .collect(Collectors.toSet());
             }
             return confirmedSnapshots;

@@ -14,6 +14,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.GroupIds;
+import io.moorage.operator.common.Origin;
 import io.moorage.operator.common.RetryDelays.NextRound;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.protocol.ByteSize;
@@ -23,6 +24,7 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Pin;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -35,6 +37,9 @@ final class SnapshotLifecycle {
     private static final Duration ROUTINE_AGE = Duration.ofSeconds(10);
 
     private static final int MAX_NAME_IN_PIN = 200;
+
+    /** Reason of the condition Ready: the Snapshot was restored from a backup of Kubernetes, but the storage nodes lack its pin. */
+    static final String STATE_LOST = "StateLost";
 
     /** The volume whose state is pinned, by the ids that the storage nodes know. */
     record PinLocation(String cluster, String group, long volumeId) {}
@@ -54,6 +59,13 @@ final class SnapshotLifecycle {
 
         private static SnapshotStep notReady(NextRound next, String reason, String message) {
             return new SnapshotStep(next, false, new Explanation(reason, message), Optional.empty(), Optional.empty());
+        }
+
+        /** Pinning the present state instead would pass it off as the former one. */
+        static SnapshotStep lost() {
+            return waiting(
+                    STATE_LOST,
+                    "it was restored from a backup of Kubernetes, but the storage nodes do not have its state any more; delete it");
         }
 
         static SnapshotStep ready(Optional<Pin> pin) {
@@ -215,6 +227,15 @@ final class SnapshotLifecycle {
                     Optional.of(location));
         }
         try {
+            if (Origin.isRestored(snapshot)) {
+                GroupId group = GroupIds.recovered(cluster.get()).current(GroupId.parse(location.group));
+                List<Pin> pins = catalogs.operations(cluster.get())
+                        .volumesWithSnapshots(group)
+                        .getSnapshotsList();
+                return findPin(pins, location.volumeId, snapshot)
+                        .map(found -> SnapshotStep.ready(Optional.of(found)))
+                        .orElseGet(SnapshotStep::lost);
+            }
             Pin pin = catalogs.operations(cluster.get())
                     .pin(
                             GroupIds.recovered(cluster.get()).current(GroupId.parse(location.group)),
@@ -231,6 +252,13 @@ final class SnapshotLifecycle {
                     ? SnapshotStep.waiting("VolumeLost", name + " is not in its group: " + e.getMessage())
                     : SnapshotStep.waiting("WaitingForGroup", "cannot create the snapshot yet: " + e.getMessage());
         }
+    }
+
+    static Optional<Pin> findPin(List<Pin> pins, long volumeId, Snapshot snapshot) {
+        String name = pinName(snapshot);
+        return pins.stream()
+                .filter(pin -> pin.getVolumeId() == volumeId && pin.getName().equals(name))
+                .findFirst();
     }
 
     private static PinLocation locationOf(SnapshotStatus status) {
@@ -280,11 +308,11 @@ final class SnapshotLifecycle {
                         .isPresent();
     }
 
-    /** Contains the uid, so that a former snapshot of the same name has another pin. */
+    /** Contains the uid, so that a former snapshot of the same name has another pin. A restored one has its former pin. */
     static String pinName(Snapshot snapshot) {
         String name = snapshot.getMetadata().getName();
         return SnapshotNames.RESOURCE_PREFIX + name.substring(0, Math.min(name.length(), MAX_NAME_IN_PIN)) + "/"
-                + snapshot.getMetadata().getUid();
+                + Origin.uid(snapshot);
     }
 
     /** UID of the Snapshot that a pin belongs to; empty if the pin is not of one. */

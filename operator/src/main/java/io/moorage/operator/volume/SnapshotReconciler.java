@@ -19,6 +19,7 @@ import io.moorage.operator.common.CustomResources.UserChangeFilter;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.Origin;
 import io.moorage.operator.common.ReferenceWatch;
 import io.moorage.operator.common.RetryDelays;
 import io.moorage.operator.common.RetryDelays.NextRound;
@@ -113,16 +114,29 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
                     : SnapshotStatusBuilder.builder(snapshot.getStatus());
             SnapshotLifecycle.SnapshotStep step = clusterWide.step(
                     snapshot, status, name -> findCluster(snapshot, name, context), context.getClient());
+            recordOrigin(snapshot, step, context);
             return write(snapshot, step, step.status(snapshot, status, step.ready(), now), false, now);
         }
         SnapshotLifecycle.SnapshotStep step = lifecycle.step(
                 snapshot, context.getSecondaryResource(Volume.class), name -> findCluster(snapshot, name, context));
         boolean isOrphan = !step.ready() && CustomResources.labels(snapshot).containsKey(SnapshotPlan.SCHEDULE_LABEL);
+        recordOrigin(snapshot, step, context);
+        if (isOrphan && step.readiness().reason().equals(SnapshotLifecycle.STATE_LOST)) {
+            // Its schedule would wait for it for ever.
+            return delete(snapshot, context, SnapshotLifecycle.STATE_LOST, "deleting it, because its state is gone");
+        }
         if (isOrphan && lifecycle.isDataDeleted(snapshot, name -> findCluster(snapshot, name, context))) {
             return delete(
                     snapshot, context, "VolumeDeleted", "deleting it, because the data of its Volume was deleted");
         }
         return write(snapshot, step, step.status(snapshot, now), isOrphan, now);
+    }
+
+    private static void recordOrigin(
+            Snapshot snapshot, SnapshotLifecycle.SnapshotStep step, Context<Snapshot> context) {
+        if (step.ready()) {
+            Origin.record(snapshot, context.getClient());
+        }
     }
 
     /** Writes the status if it has changed, and schedules the next round. */

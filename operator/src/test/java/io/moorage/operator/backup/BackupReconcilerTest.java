@@ -38,6 +38,7 @@ import io.moorage.crds.VolumeStatus;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.operator.common.ClusterClients;
 import io.moorage.operator.common.EventRecorder;
+import io.moorage.operator.common.Origin;
 import io.moorage.operator.mover.Movers;
 import io.moorage.operator.replication.VolumeSites;
 import io.moorage.operator.testing.TestKubernetes;
@@ -283,6 +284,20 @@ class BackupReconcilerTest {
                     assertThat(undo.name()).isEqualTo(done.undoSnapshot()).isEqualTo("before-real");
                     assertThat(undo.pin().getEntries()).isOne();
                 });
+
+        // Neither runs again when Kubernetes is restored.
+        await().atMost(PATIENCE)
+                .until(() -> kubernetes
+                        .get(Backup.class, "first")
+                        .getMetadata()
+                        .getAnnotations()
+                        .containsKey(Origin.ANNOTATION));
+        Backup.BackupStatus result = kubernetes.get(Backup.class, "first").getStatus();
+        kubernetes.create(kubernetes.backUpAndDelete(Backup.class, "first"));
+        kubernetes.create(kubernetes.backUpAndDelete(Restore.class, "dry"));
+        awaitBackup("first", "True Complete");
+        assertThat(kubernetes.get(Backup.class, "first").getStatus()).isEqualTo(result);
+        assertThat(awaitRestore("dry", "False Refused").toString()).contains("copy of an earlier Restore");
 
         photos.deleteTree("", 10, CallOptions.DEFAULT);
         restartOperator();

@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.NamespaceBuilder;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.javaoperatorsdk.operator.Operator;
@@ -145,6 +146,21 @@ public final class TestKubernetes implements AutoCloseable {
     public <T extends HasMetadata> T create(T resource) {
         resource.getMetadata().setNamespace(namespace);
         return client.resource(resource).create();
+    }
+
+    /** Deletes a resource, and returns it as Velero would create it again: without UID, owners and status. */
+    public <T extends HasMetadata> T backUpAndDelete(Class<T> type, String name) {
+        T saved = get(type, name);
+        delete(type, name);
+        saved.setMetadata(new ObjectMetaBuilder()
+                .withName(name)
+                .withLabels(saved.getMetadata().getLabels())
+                .withAnnotations(saved.getMetadata().getAnnotations())
+                .build());
+        if (saved instanceof CustomResource<?, ?> custom) {
+            custom.setStatus(null);
+        }
+        return saved;
     }
 
     public <T extends HasMetadata> T get(Class<T> type, String name) {

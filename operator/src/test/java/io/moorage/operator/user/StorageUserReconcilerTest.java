@@ -108,6 +108,50 @@ class StorageUserReconcilerTest {
     }
 
     @Test
+    void restoredUserWaitsForItsSecretAndAdoptsNoOther() {
+        ready(spec -> {});
+        String id = value("u", "accessKeyId");
+        kubernetes.stopOperator();
+        Secret saved = kubernetes.backUpAndDelete(Secret.class, "u");
+        kubernetes.create(kubernetes.backUpAndDelete(StorageUser.class, "u"));
+        start();
+        awaitReady("False AwaitingRestore");
+
+        for (String label : List.of(KeySecret.USER_LABEL, Names.CLUSTER_LABEL, Names.MANAGED_BY)) {
+            assertThat(KeySecret.belongsTo(
+                            saved.edit()
+                                    .editMetadata()
+                                    .addToLabels(label, "other")
+                                    .endMetadata()
+                                    .build(),
+                            user()))
+                    .as(label)
+                    .isFalse();
+        }
+        assertThat(KeySecret.belongsTo(
+                        saved.edit()
+                                .addToData("secretAccessKey", encode("theirs"))
+                                .build(),
+                        user()))
+                .isFalse();
+        Secret ofNamesake = saved.edit()
+                .editMetadata()
+                .addNewOwnerReference()
+                .withKind("StorageUser")
+                .withName("u")
+                .withUid("former")
+                .endOwnerReference()
+                .endMetadata()
+                .build();
+        assertThat(KeySecret.belongsTo(ofNamesake, user())).isFalse();
+
+        kubernetes.create(saved);
+        awaitReady("True KeysInSecret");
+        assertThat(user().getStatus().accessKeyId()).isEqualTo(id);
+        assertThat(secret("u").hasOwnerReferenceFor(user())).isTrue();
+    }
+
+    @Test
     void secretFollowsAuthorityOfCluster() {
         ready(spec -> {});
         assertThat(secret("u").getData()).doesNotContainKey("ca.crt");

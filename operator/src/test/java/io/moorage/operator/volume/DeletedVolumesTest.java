@@ -20,6 +20,7 @@ import io.moorage.crds.StorageClusterStatus.DeletedVolume;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.operator.common.EventRecorder;
+import io.moorage.operator.common.Origin;
 import io.moorage.operator.common.StoredLabels;
 import io.moorage.operator.testing.FakeVolumeOperations;
 import io.moorage.operator.testing.TestKubernetes;
@@ -114,6 +115,20 @@ class DeletedVolumesTest {
         assertThat(nodes.named(group, "v")).isEmpty();
         assertThat(deleted.list(cluster())).isEmpty();
         assertThat(kubernetes.events("c")).contains("DataExpires", "DataDeleted");
+    }
+
+    @Test
+    void restoredClusterWaitsForItsVolumes() {
+        keepDeletedFor("0s");
+        Origin.record(cluster(), kubernetes.client());
+        kubernetes.create(kubernetes.backUpAndDelete(StorageCluster.class, "c"));
+        now = Instant.parse(cluster().getMetadata().getCreationTimestamp());
+        store("v", DeletionPolicy.DELETE, 3);
+        compare();
+        assertThat(nodes.named(group, "v")).isPresent();
+        now = now.plus(Duration.ofHours(1));
+        compare();
+        assertThat(nodes.named(group, "v")).isEmpty();
     }
 
     @Test

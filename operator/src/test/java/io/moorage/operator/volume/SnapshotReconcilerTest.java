@@ -85,6 +85,25 @@ class SnapshotReconcilerTest {
     }
 
     @Test
+    void restoredSnapshotHasItsFormerStateOrNone() {
+        volume(DeletionPolicy.RETAIN);
+        create("s", null);
+        awaitReady("s", "True Kept");
+        var before = get("s").getStatus();
+        nodes.fill(group, "v", 7, 1234);
+
+        kubernetes.create(kubernetes.backUpAndDelete(Snapshot.class, "s"));
+        awaitReady("s", "True Kept");
+        assertThat(get("s").getStatus().version()).isEqualTo(before.version());
+        assertThat(nodes.pins(group)).containsExactly(SnapshotLifecycle.pinName(get("s")));
+
+        nodes.release(group, before.volumeId(), SnapshotLifecycle.pinName(get("s")));
+        kubernetes.create(kubernetes.backUpAndDelete(Snapshot.class, "s"));
+        awaitReady("s", "False StateLost");
+        assertThat(nodes.pins(group)).isEmpty();
+    }
+
+    @Test
     void snapshotExpires() {
         volume(DeletionPolicy.RETAIN);
         create("s", "2s");

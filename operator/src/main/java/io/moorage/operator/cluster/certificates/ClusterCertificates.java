@@ -31,6 +31,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.Origin;
 import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.nio.charset.StandardCharsets;
@@ -44,6 +45,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -110,6 +112,10 @@ public final class ClusterCertificates implements AutoCloseable {
     public CertificateRound reconcile(
             StorageCluster cluster, Collection<Pod> pods, Context<StorageCluster> context, Instant now) {
         KubernetesClient kubernetes = context.getClient();
+        Optional<Explanation> awaited = awaitRestore(cluster, kubernetes, now);
+        if (awaited.isPresent()) {
+            return new CertificateRound(null, awaited, true);
+        }
         List<Explanation> problems = new ArrayList<>();
         Optional<Map<String, String>> given = givenCertificate(cluster, kubernetes, problems);
         Request request = request(cluster, kubernetes, given, problems);
@@ -132,12 +138,24 @@ public final class ClusterCertificates implements AutoCloseable {
         if (plan.state().isEmpty()) {
             return new CertificateRound(null, problem, false);
         }
-        for (Map.Entry<TlsObject, Content> write : plan.writes().entrySet()) {
+        Map<TlsObject, Content> writes = new LinkedHashMap<>(plan.writes());
+        for (TlsObject object : TlsObject.values()) {
+            if (cached(cluster, object, context)
+                    .filter(ClusterCertificates::hasNoOwner)
+                    .isPresent()) {
+                // Adopts it as it is. The cache may be older than our last write.
+                stored(cluster, object, kubernetes)
+                        .filter(ClusterCertificates::hasNoOwner)
+                        .ifPresent(found -> writes.putIfAbsent(object, content(found)));
+            }
+        }
+        for (Map.Entry<TlsObject, Content> write : writes.entrySet()) {
             HasMetadata object = kubernetesObject(cluster, write.getKey(), write.getValue());
             if (applier.apply(HashedObject.of(object), context).action() == ApplyAction.WAITING) {
                 return new CertificateRound(null, problem, true);
             }
         }
+        Origin.record(cluster, kubernetes);
         plan.news().forEach(news -> events.normal(cluster, news.reason(), news.message()));
         identities.update(cluster, plan.state().get(), now);
         metrics.update(cluster, certificates);
@@ -146,6 +164,23 @@ public final class ClusterCertificates implements AutoCloseable {
                 status(certificates, plan, present),
                 problem,
                 touching || !plan.writes().isEmpty());
+    }
+
+    /** A new CA would lock out all clients, and a new key for SSE-S3 could not read the stored objects. */
+    private static Optional<Explanation> awaitRestore(
+            StorageCluster cluster, KubernetesClient kubernetes, Instant now) {
+        if (!Origin.isRestoredWithin(Origin.SECRET_PATIENCE, cluster, now)) {
+            return Optional.empty();
+        }
+        return Stream.of(TlsObject.AUTHORITY, TlsObject.API_SERVERS)
+                .filter(object -> stored(cluster, object, kubernetes).isEmpty())
+                .findFirst()
+                .map(object ->
+                        new Explanation("AwaitingRestore", Origin.awaiting("Secret " + object.objectName(cluster))));
+    }
+
+    private static boolean hasNoOwner(HasMetadata object) {
+        return object.getMetadata().getOwnerReferences().isEmpty();
     }
 
     /** Drops what is cached for a deleted cluster. */
@@ -165,8 +200,7 @@ public final class ClusterCertificates implements AutoCloseable {
         for (TlsObject object : TlsObject.values()) {
             reader.apply(object)
                     // Objects of a deleted cluster of the same name are about to be garbage collected.
-                    .filter(found ->
-                            found.getMetadata().getOwnerReferences().isEmpty() || found.hasOwnerReferenceFor(cluster))
+                    .filter(found -> hasNoOwner(found) || found.hasOwnerReferenceFor(cluster))
                     .ifPresent(found -> contents.put(object, content(found)));
         }
         return contents;

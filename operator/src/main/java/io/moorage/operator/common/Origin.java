@@ -1,0 +1,96 @@
+package io.moorage.operator.common;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells a resource that was restored from a backup of Kubernetes from a new one of the same name.
+ *
+ * <p>Tools such as Velero create resources with a new UID, without status and owners, and in any order. They keep annotations. So the
+ * operator writes {@code NAME/UID} into one, once the resource stands for something that must not be made a second time: a key, a pinned
+ * state, a finished job. The name is part of it, so that a copy under another name is a new resource.
+ */
+@NullMarked
+public final class Origin {
+    public static final String ANNOTATION = "moorage.io/origin";
+
+    /** How long a restored resource waits for its Secrets. A restore skips those that the operator has created in the meantime. */
+    public static final Duration SECRET_PATIENCE = Duration.ofMinutes(2);
+
+    private static final Logger LOG = LoggerFactory.getLogger(Origin.class);
+
+    private Origin() {}
+
+    /** Returns the UID that the resource had before its first restore; its present one if it is not restored. */
+    public static String uid(HasMetadata resource) {
+        return recorded(resource).orElse(resource.getMetadata().getUid());
+    }
+
+    public static boolean isRestored(HasMetadata resource) {
+        return recorded(resource)
+                .filter(uid -> !uid.equals(resource.getMetadata().getUid()))
+                .isPresent();
+    }
+
+    /** Whether the resource was restored so recently that the restore may still create others. */
+    public static boolean isRestoredWithin(Duration time, HasMetadata resource, Instant now) {
+        return isRestored(resource)
+                && now.isBefore(Instant.parse(resource.getMetadata().getCreationTimestamp())
+                        .plus(time));
+    }
+
+    /** Returns the message of a restored resource that waits for an object, such as "Secret main-ca". */
+    public static String awaiting(String object) {
+        return "it was restored from a backup, and waits up to " + SECRET_PATIENCE.toMinutes() + " minutes for "
+                + object + "; to get new keys at once, remove its annotation " + ANNOTATION;
+    }
+
+    /** Writes the annotation unless the resource has it. A failure is only logged, so that it keeps no resource from working. */
+    public static void record(HasMetadata resource, KubernetesClient kubernetes) {
+        record(resource, kubernetes, Map.of());
+    }
+
+    /** As {@link #record(HasMetadata, KubernetesClient)}, with more annotations in the same write. */
+    public static void record(HasMetadata resource, KubernetesClient kubernetes, Map<String, String> more) {
+        if (recorded(resource).isPresent()) {
+            return;
+        }
+        String uid = resource.getMetadata().getUid();
+        Map<String, String> annotations = new HashMap<>(more);
+        annotations.put(ANNOTATION, resource.getMetadata().getName() + "/" + uid);
+        // Kubernetes refuses the patch if a namesake with another UID has replaced the resource.
+        Map<String, Object> patch = Map.of("metadata", Map.of("uid", uid, "annotations", annotations));
+        try {
+            kubernetes
+                    .resource(resource)
+                    .patch(
+                            PatchContext.of(PatchType.JSON_MERGE),
+                            kubernetes.getKubernetesSerialization().asJson(patch));
+        } catch (KubernetesClientException e) {
+            LOG.info(
+                    "{} {}: cannot write {}: {}",
+                    resource.getKind(),
+                    resource.getMetadata().getName(),
+                    ANNOTATION,
+                    e.getMessage());
+        }
+    }
+
+    private static Optional<String> recorded(HasMetadata resource) {
+        String prefix = resource.getMetadata().getName() + "/";
+        return Optional.ofNullable(CustomResources.annotations(resource).get(ANNOTATION))
+                .filter(value -> value.startsWith(prefix))
+                .map(value -> value.substring(prefix.length()));
+    }
+}
