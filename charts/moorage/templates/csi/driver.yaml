@@ -9,7 +9,7 @@ metadata:
     {{- $labels | nindent 4 }}
 spec:
   attachRequired: false
-  # The kubelet would change the group of every file, at each start of a pod.
+  # The plugin applies fsGroup itself. The kubelet would change every file each time that it publishes the claim again.
   fsGroupPolicy: None
   # The kubelet passes the claim's Secret again and again, so that a mount follows rotations of the key and of the CA.
   requiresRepublish: true

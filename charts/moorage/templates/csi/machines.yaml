@@ -35,6 +35,10 @@ spec:
       serviceAccountName: {{ $account | quote }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if eq $part "plugin" }}
+      # The plugin ends a mount without a cluster once all its processes are exiting.
+      hostPID: true
+      {{- end }}
       # While there are mounts, a pod exits only if the other one stays. This is how long it waits for that.
       terminationGracePeriodSeconds: 600
       securityContext: {runAsUser: 0, runAsGroup: 0}

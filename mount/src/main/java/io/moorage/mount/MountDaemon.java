@@ -187,6 +187,7 @@ public final class MountDaemon implements AutoCloseable {
             case ControlMessage.FETCH -> find(request.text()).handOver(ok);
             case ControlMessage.STATUS -> ok.with(find(request.text()).status());
             case ControlMessage.METRICS -> ok = new ControlMessage(ControlMessage.OK, metrics.scrape());
+            case ControlMessage.DISCARD -> find(request.text()).discard();
             case ControlMessage.PRUNE -> prune(request.words());
             default ->
                 throw new MountException(Kind.INVALID, "the daemon is too old for '" + request.type() + "'; update it");

@@ -56,6 +56,15 @@ public final class MountHolder implements AutoCloseable {
         default void ended(MountSettings mount) {}
     }
 
+    /**
+     * A mount whose calls wait or fail.
+     *
+     * @param device MAJOR:MINOR
+     * @param isConnected false if it is unmounted or aborted, and the daemon only tries to send its last bytes
+     */
+    public record Stalled(
+            String incarnation, MountSettings settings, String device, boolean isConnected, MountStatus status) {}
+
     private record Held(MountSettings settings, MountFacts facts, Descriptor connection) {
         boolean isAtItsPath() {
             try {
@@ -239,6 +248,45 @@ public final class MountHolder implements AutoCloseable {
                 () -> held.values().stream()
                         .noneMatch(mount -> mount.settings().id().equals(id)),
                 wait);
+    }
+
+    /** Returns the mounts that have a problem, also those that have left their paths. */
+    public List<Stalled> stalled() {
+        return held.values().stream()
+                .map(mount -> new Stalled(
+                        mount.facts().incarnation(),
+                        mount.settings(),
+                        mount.facts().device(),
+                        !mount.connection().isDisconnected(),
+                        status(mount)))
+                .filter(mount -> !mount.status().problem().isEmpty())
+                .toList();
+    }
+
+    /**
+     * Fails all calls on a mount, also those that no signal interrupts. The daemon keeps trying to send the writes that it has accepted.
+     * Needs root.
+     *
+     * @return false if the mount is not at its path
+     */
+    public boolean abort(Stalled mount) throws MountException {
+        synchronized (mounting) {
+            Held present = held.get(mount.incarnation());
+            if (present == null || !present.isAtItsPath()) {
+                return false;
+            }
+            try {
+                KernelMounts.abort(present.settings().path());
+                return true;
+            } catch (IOException e) {
+                throw new MountException(Kind.FAILED, Reasons.of(e), e);
+            }
+        }
+    }
+
+    /** Makes the daemon stop waiting for the cluster, and drop the unsent writes of a mount that was unmounted or aborted. */
+    public void discard(Stalled mount) throws MountException {
+        call(new ControlMessage(ControlMessage.DISCARD, mount.incarnation()));
     }
 
     private Optional<Held> find(String id) {

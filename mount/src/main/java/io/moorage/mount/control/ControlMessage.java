@@ -39,6 +39,8 @@ public final class ControlMessage {
     public static final String METRICS = "metrics";
     /** Request whose text lists the holder's incarnations. The daemon deletes the state of others that it does not serve. */
     public static final String PRUNE = "prune";
+    /** Request whose text is an incarnation. The daemon stops waiting for the cluster, and drops the unsent writes. */
+    public static final String DISCARD = "discard";
     /** Request. The answer's text lists the served incarnations. Events follow until the daemon ends. */
     public static final String WATCH = "watch";
     /** Event whose text is an incarnation: the file system is gone, and all its writes are committed or refused. */

@@ -1,16 +1,20 @@
 package io.moorage.mount.csi;
 
-import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
+import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.moorage.crds.ClaimUsers;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageUser;
-import io.moorage.crds.StorageUserSpecBuilder;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeMarks;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.crds.VolumeSpecBuilder;
@@ -40,6 +44,9 @@ final class ClaimVolumes {
 
     private final DriverResources resources;
 
+    /** Makes checking a size and writing it one step. */
+    private final Object promising = new Object();
+
     ClaimVolumes(DriverResources resources) {
         this.resources = resources;
     }
@@ -48,7 +55,10 @@ final class ClaimVolumes {
     Volume create(String name, CapacityRange capacity, ClassParameters parameters, VolumeContentSource source) {
         ResourceHandle handle = ResourceHandle.forName(parameters.namespace(), name);
         long bytes = bytes(capacity);
-        Volume volume = resources.getOrCreate(Volume.class, handle, () -> newVolume(handle, bytes, parameters, source));
+        Volume volume;
+        synchronized (promising) {
+            volume = resources.getOrCreate(Volume.class, handle, () -> newVolume(handle, bytes, parameters, source));
+        }
         long actual = PromisedSpace.bytes(volume.getSpec().size());
         if (actual < bytes
                 || (capacity.getLimitBytes() > 0 && actual > capacity.getLimitBytes())
@@ -57,8 +67,20 @@ final class ClaimVolumes {
             throw CsiCalls.failure(
                     Status.ALREADY_EXISTS, "Volume " + handle + " exists with another size, cluster or source");
         }
-        resources.getOrCreate(StorageUser.class, handle, () -> newUser(volume));
-        Volume ready = resources.await(Volume.class, handle, ClaimVolumes::obstacle);
+        Volume ready;
+        boolean hasUser = false;
+        try {
+            resources.getOrCreate(StorageUser.class, handle, () -> ClaimUsers.of(volume, resources.driver()));
+            hasUser = true;
+            ready = awaitSize(handle, bytes);
+        } catch (StatusRuntimeException | KubernetesClientException e) {
+            // The provisioner forgets a claim after a final error. No pod has written to a volume without a user or a
+            // size.
+            if (CsiCalls.isFinal(e) && (!hasUser || Status.fromThrowable(e).getCode() == Status.Code.OUT_OF_RANGE)) {
+                resources.at(Volume.class, handle).delete();
+            }
+            throw e;
+        }
         resources.await(
                 StorageUser.class,
                 handle,
@@ -74,17 +96,27 @@ final class ClaimVolumes {
         ResourceHandle handle = ResourceHandle.of(volume);
         if (volume.getSpec().size() != null
                 && PromisedSpace.bytes(volume.getSpec().size()) < bytes) {
-            resources
-                    .at(Volume.class, handle)
-                    .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"size\":\"" + quantity(bytes) + "\"}}");
+            synchronized (promising) {
+                checkSize(volume, bytes);
+                patchSpec(handle, "size", quantity(bytes));
+            }
         }
-        Volume grown = resources.await(Volume.class, handle, ClaimVolumes::obstacle);
-        return Math.max(bytes, PromisedSpace.bytes(grown.getSpec().size()));
+        Volume grown = awaitSize(handle, bytes);
+        return sizeRefusal(grown).isPresent()
+                ? bytes
+                : Math.max(bytes, PromisedSpace.bytes(grown.getSpec().size()));
+    }
+
+    private void patchSpec(ResourceHandle handle, String field, String value) {
+        resources
+                .at(Volume.class, handle)
+                .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"" + field + "\":\"" + value + "\"}}");
     }
 
     /** Refuses while VolumeSnapshots need the volume. Kubernetes deletes the StorageUser and its Secret with the Volume. */
     void delete(String id) {
-        resources.find(Volume.class, id).map(ResourceHandle::of).ifPresent(handle -> {
+        resources.find(Volume.class, id).ifPresent(volume -> {
+            ResourceHandle handle = ResourceHandle.of(volume);
             List<String> snapshots = resources.list(Snapshot.class, handle.namespace()).stream()
                     .filter(snapshot -> snapshot.getSpec().volumeRef() != null
                             && snapshot.getSpec().volumeRef().name().equals(handle.name()))
@@ -97,6 +129,10 @@ final class ClaimVolumes {
                         "Volume " + handle
                                 + " stays until its VolumeSnapshots are deleted, such as those of the Snapshots "
                                 + String.join(", ", snapshots));
+            }
+            if (volume.getMetadata().getAnnotations().containsKey(VolumeMarks.RETAINED_FOR)) {
+                // The reclaim policy was Retain, and is Delete now.
+                patchSpec(handle, "deletionPolicy", "Delete");
             }
             resources.at(Volume.class, handle).delete();
         });
@@ -138,6 +174,7 @@ final class ClaimVolumes {
                         .orElse(Map.of()))
                 .build());
         volume.setSpec(spec.build());
+        checkSize(volume, bytes);
         return volume;
     }
 
@@ -173,31 +210,72 @@ final class ClaimVolumes {
                 : source.getSnapshot().getSnapshotId().equals(prefix + from.snapshot());
     }
 
-    private StorageUser newUser(Volume volume) {
+    /**
+     * Throws OUT_OF_RANGE if the cluster cannot promise a size. After that code alone, the resizer accepts a lower request. It is checked before
+     * anything is written, because spec.size cannot shrink.
+     */
+    private void checkSize(Volume volume, long bytes) {
         ResourceHandle handle = ResourceHandle.of(volume);
-        StorageUser user = new StorageUser();
-        user.setMetadata(resources
-                .metadata(handle)
-                .withOwnerReferences(new OwnerReferenceBuilder()
-                        .withApiVersion(volume.getApiVersion())
-                        .withKind(volume.getKind())
-                        .withName(handle.name())
-                        .withUid(volume.getMetadata().getUid())
-                        .build())
-                .build());
-        user.setSpec(StorageUserSpecBuilder.builder()
-                .clusterRef(volume.getSpec().clusterRef())
-                .grants(List.of(new StorageUser.Grant(handle.name(), null, StorageUser.Access.READ_WRITE)))
-                .build());
-        return user;
+        StorageCluster cluster = resources
+                .at(
+                        StorageCluster.class,
+                        new ResourceHandle(
+                                handle.namespace(),
+                                volume.getSpec().clusterRef().name()))
+                .get();
+        if (cluster == null
+                || cluster.getSpec() == null
+                || cluster.getSpec().storage().overcommitPercent() == null) {
+            return;
+        }
+        long othersBytes = PromisedSpace.totalBytes(
+                resources.allVolumes(handle.namespace()).stream()
+                        .filter(other -> !ResourceHandle.of(other).equals(handle))
+                        .filter(other -> volume.getSpec()
+                                .clusterRef()
+                                .equals(other.getSpec().clusterRef())),
+                // The operator is about to grant the sizes that it has not seen yet.
+                other -> isObserved(other)
+                        ? PromisedSpace.grantedBytes(other)
+                        : PromisedSpace.bytes(other.getSpec().size()));
+        PromisedSpace.refusal(cluster, othersBytes, bytes, volume.getSpec().replicas(), ByteSize::formatQuantity)
+                .ifPresent(why -> {
+                    throw CsiCalls.failure(Status.OUT_OF_RANGE, why);
+                });
+    }
+
+    private static boolean isObserved(Volume volume) {
+        return volume.getStatus() != null
+                && Objects.equals(
+                        volume.getStatus().observedGeneration(),
+                        volume.getMetadata().getGeneration());
+    }
+
+    /** Returns why the operator has refused the present spec.size. */
+    private static Optional<String> sizeRefusal(Volume volume) {
+        return !isObserved(volume)
+                ? Optional.empty()
+                : volume.getStatus().conditions().stream()
+                        .filter(condition -> Moorage.OVERCOMMITTED.equals(condition.getReason()))
+                        .map(Condition::getMessage)
+                        .findFirst();
+    }
+
+    /** Waits until the volume serves with a size. Throws OUT_OF_RANGE if the operator refuses it, as after a race with another volume. */
+    private Volume awaitSize(ResourceHandle handle, long bytes) {
+        Volume volume = resources.await(
+                Volume.class, handle, now -> sizeRefusal(now).isPresent() ? Optional.empty() : obstacle(now));
+        Optional<String> refusal = sizeRefusal(volume);
+        if (refusal.isPresent() && PromisedSpace.grantedBytes(volume) < bytes) {
+            throw CsiCalls.failure(Status.OUT_OF_RANGE, refusal.get());
+        }
+        return volume;
     }
 
     /** Says why the volume does not serve with its whole size yet. */
     private static Optional<String> obstacle(Volume volume) {
         VolumeStatus status = volume.getStatus();
-        if (status == null
-                || !Objects.equals(
-                        status.observedGeneration(), volume.getMetadata().getGeneration())) {
+        if (!isObserved(volume)) {
             return DriverResources.unlessReady(null);
         }
         return DriverResources.unlessReady(status.conditions())

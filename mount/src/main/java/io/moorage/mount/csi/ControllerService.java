@@ -9,7 +9,6 @@ import io.moorage.crds.Snapshot;
 import io.moorage.crds.Volume;
 import io.moorage.mount.csi.v1.ControllerExpandVolumeRequest;
 import io.moorage.mount.csi.v1.ControllerExpandVolumeResponse;
-import io.moorage.mount.csi.v1.ControllerGetCapabilitiesRequest;
 import io.moorage.mount.csi.v1.ControllerGetCapabilitiesResponse;
 import io.moorage.mount.csi.v1.ControllerGrpc;
 import io.moorage.mount.csi.v1.ControllerServiceCapability.RPC;
@@ -18,9 +17,8 @@ import io.moorage.mount.csi.v1.CreateSnapshotResponse;
 import io.moorage.mount.csi.v1.CreateVolumeRequest;
 import io.moorage.mount.csi.v1.CreateVolumeResponse;
 import io.moorage.mount.csi.v1.DeleteSnapshotRequest;
-import io.moorage.mount.csi.v1.DeleteSnapshotResponse;
 import io.moorage.mount.csi.v1.DeleteVolumeRequest;
-import io.moorage.mount.csi.v1.DeleteVolumeResponse;
+import io.moorage.mount.csi.v1.Nothing;
 import io.moorage.mount.csi.v1.ValidateVolumeCapabilitiesRequest;
 import io.moorage.mount.csi.v1.ValidateVolumeCapabilitiesResponse;
 import java.time.Instant;
@@ -47,8 +45,7 @@ final class ControllerService extends ControllerGrpc.ControllerImplBase {
     }
 
     @Override
-    public void controllerGetCapabilities(
-            ControllerGetCapabilitiesRequest request, StreamObserver<ControllerGetCapabilitiesResponse> response) {
+    public void controllerGetCapabilities(Nothing request, StreamObserver<ControllerGetCapabilitiesResponse> response) {
         var capabilities = ControllerGetCapabilitiesResponse.newBuilder();
         CAPABILITIES.forEach(
                 type -> capabilities.addCapabilitiesBuilder().getRpcBuilder().setType(type));
@@ -78,10 +75,10 @@ final class ControllerService extends ControllerGrpc.ControllerImplBase {
     }
 
     @Override
-    public void deleteVolume(DeleteVolumeRequest request, StreamObserver<DeleteVolumeResponse> response) {
+    public void deleteVolume(DeleteVolumeRequest request, StreamObserver<Nothing> response) {
         CsiCalls.answer(response, () -> {
             volumes.delete(CsiCalls.required("volume_id", request.getVolumeId()));
-            return DeleteVolumeResponse.getDefaultInstance();
+            return Nothing.getDefaultInstance();
         });
     }
 
@@ -155,14 +152,14 @@ final class ControllerService extends ControllerGrpc.ControllerImplBase {
     }
 
     @Override
-    public void deleteSnapshot(DeleteSnapshotRequest request, StreamObserver<DeleteSnapshotResponse> response) {
+    public void deleteSnapshot(DeleteSnapshotRequest request, StreamObserver<Nothing> response) {
         CsiCalls.answer(response, () -> {
             resources
                     .find(Snapshot.class, CsiCalls.required("snapshot_id", request.getSnapshotId()))
                     .ifPresent(snapshot -> resources
                             .at(Snapshot.class, ResourceHandle.of(snapshot))
                             .delete());
-            return DeleteSnapshotResponse.getDefaultInstance();
+            return Nothing.getDefaultInstance();
         });
     }
 }

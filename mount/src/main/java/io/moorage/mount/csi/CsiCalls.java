@@ -8,6 +8,7 @@ import io.moorage.mount.control.MountException;
 import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.net.HttpURLConnection;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +18,13 @@ import org.slf4j.LoggerFactory;
 final class CsiCalls {
     private static final Logger LOG = LoggerFactory.getLogger(CsiCalls.class);
     private static final int UNPROCESSABLE = 422;
+
+    private static final Set<Status.Code> UNCERTAIN = Set.of(
+            Status.Code.CANCELLED,
+            Status.Code.DEADLINE_EXCEEDED,
+            Status.Code.UNAVAILABLE,
+            Status.Code.RESOURCE_EXHAUSTED,
+            Status.Code.ABORTED);
 
     /** The work of one call. */
     interface Work<T> {
@@ -57,6 +65,11 @@ final class CsiCalls {
         return value;
     }
 
+    /** Whether the sidecars conclude from a failure that the call has had no effect. */
+    static boolean isFinal(Exception failure) {
+        return !UNCERTAIN.contains(statusOf(failure).getCode());
+    }
+
     /** After UNAVAILABLE the provisioner assumes that the call may have taken effect, and repeats it until it knows. */
     private static Status statusOf(Exception failure) {
         if (failure instanceof StatusRuntimeException refusal) {
@@ -72,10 +85,12 @@ final class CsiCalls {
                 ? Reasons.of(failure)
                 : kubernetes.getStatus().getMessage();
         return switch (kubernetes.getCode()) {
-            case UNPROCESSABLE -> Status.INVALID_ARGUMENT.withDescription(reason);
+            case UNPROCESSABLE, HttpURLConnection.HTTP_BAD_REQUEST -> Status.INVALID_ARGUMENT.withDescription(reason);
             case HttpURLConnection.HTTP_FORBIDDEN ->
                 Status.PERMISSION_DENIED.withDescription(
-                        reason + "; the driver has rights only in the watchNamespaces of its chart");
+                        reason.contains("cannot ")
+                                ? reason + "; the driver has rights only in the watchNamespaces of its chart"
+                                : reason);
             default -> Status.UNAVAILABLE.withDescription("a call to Kubernetes failed: " + reason);
         };
     }

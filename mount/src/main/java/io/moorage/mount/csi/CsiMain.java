@@ -7,6 +7,7 @@ import io.moorage.mount.control.MountException;
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.csi.Succession.Role;
 import io.moorage.protocol.BuildVersion;
+import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.ServerRuntime;
 import io.moorage.protocol.config.ConfigException;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -99,6 +101,15 @@ public final class CsiMain {
         });
         Path socket = pluginDirectory().resolve("csi.sock");
         PodMounts mounts = new PodMounts(holder, pluginDirectory().resolve("mounts"));
+        StalledMounts stalled = new StalledMounts(holder, mounts);
+        DaemonThreads.named("stalled-mounts")
+                .newThread(() -> {
+                    while (true) {
+                        LockSupport.parkNanos(StalledMounts.INTERVAL.toNanos());
+                        stalled.check();
+                    }
+                })
+                .start();
         CsiServer node = new CsiServer(socket, new IdentityService(driver), new NodeService(machine, mounts));
         CsiServer registration = new CsiServer(
                 kubelet.resolve("plugins_registry/" + driver + "-reg.sock"), new KubeletRegistration(driver, socket));

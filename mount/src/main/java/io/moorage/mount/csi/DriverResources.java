@@ -8,6 +8,8 @@ import io.fabric8.kubernetes.client.KubernetesClientTimeoutException;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.grpc.Status;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeMarks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -24,8 +26,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class DriverResources {
-    static final String DRIVER_LABEL = "moorage.io/csi-driver";
-
     private final KubernetesClient kubernetes;
     private final String driver;
     private final Duration patience;
@@ -61,9 +61,18 @@ final class DriverResources {
         return kubernetes
                 .resources(type)
                 .inNamespace(namespace)
-                .withLabel(DRIVER_LABEL, driver)
+                .withLabel(VolumeMarks.CSI_DRIVER, driver)
                 .list()
                 .getItems();
+    }
+
+    /** Returns all Volumes of a namespace, also those that the driver has not created. */
+    List<Volume> allVolumes(String namespace) {
+        return kubernetes.resources(Volume.class).inNamespace(namespace).list().getItems();
+    }
+
+    String driver() {
+        return driver;
     }
 
     /** Returns the metadata of a new resource. */
@@ -71,7 +80,7 @@ final class DriverResources {
         return new ObjectMetaBuilder()
                 .withNamespace(handle.namespace())
                 .withName(handle.name())
-                .addToLabels(DRIVER_LABEL, driver);
+                .addToLabels(VolumeMarks.CSI_DRIVER, driver);
     }
 
     /** Returns the resource that an earlier call has created, or creates it. Throws ALREADY_EXISTS if another one has the name. */
@@ -129,6 +138,6 @@ final class DriverResources {
     }
 
     private boolean isOwn(HasMetadata resource) {
-        return driver.equals(resource.getMetadata().getLabels().get(DRIVER_LABEL));
+        return driver.equals(resource.getMetadata().getLabels().get(VolumeMarks.CSI_DRIVER));
     }
 }

@@ -2,13 +2,11 @@ package io.moorage.mount.csi;
 
 import com.google.protobuf.BoolValue;
 import io.grpc.stub.StreamObserver;
-import io.moorage.mount.csi.v1.GetPluginCapabilitiesRequest;
 import io.moorage.mount.csi.v1.GetPluginCapabilitiesResponse;
-import io.moorage.mount.csi.v1.GetPluginInfoRequest;
 import io.moorage.mount.csi.v1.GetPluginInfoResponse;
 import io.moorage.mount.csi.v1.IdentityGrpc;
+import io.moorage.mount.csi.v1.Nothing;
 import io.moorage.mount.csi.v1.PluginCapability;
-import io.moorage.mount.csi.v1.ProbeRequest;
 import io.moorage.mount.csi.v1.ProbeResponse;
 import io.moorage.protocol.BuildVersion;
 import org.jspecify.annotations.NullMarked;
@@ -23,7 +21,7 @@ final class IdentityService extends IdentityGrpc.IdentityImplBase {
     }
 
     @Override
-    public void getPluginInfo(GetPluginInfoRequest request, StreamObserver<GetPluginInfoResponse> response) {
+    public void getPluginInfo(Nothing request, StreamObserver<GetPluginInfoResponse> response) {
         CsiCalls.answer(
                 response,
                 () -> GetPluginInfoResponse.newBuilder()
@@ -33,8 +31,7 @@ final class IdentityService extends IdentityGrpc.IdentityImplBase {
     }
 
     @Override
-    public void getPluginCapabilities(
-            GetPluginCapabilitiesRequest request, StreamObserver<GetPluginCapabilitiesResponse> response) {
+    public void getPluginCapabilities(Nothing request, StreamObserver<GetPluginCapabilitiesResponse> response) {
         var capabilities = GetPluginCapabilitiesResponse.newBuilder();
         capabilities
                 .addCapabilitiesBuilder()
@@ -48,7 +45,7 @@ final class IdentityService extends IdentityGrpc.IdentityImplBase {
     }
 
     @Override
-    public void probe(ProbeRequest request, StreamObserver<ProbeResponse> response) {
+    public void probe(Nothing request, StreamObserver<ProbeResponse> response) {
         CsiCalls.answer(
                 response,
                 () -> ProbeResponse.newBuilder().setReady(BoolValue.of(true)).build());

@@ -1,11 +1,10 @@
 package io.moorage.mount.csi;
 
 import io.grpc.stub.StreamObserver;
-import io.moorage.mount.csi.v1.InfoRequest;
+import io.moorage.mount.csi.v1.Nothing;
 import io.moorage.mount.csi.v1.PluginInfo;
 import io.moorage.mount.csi.v1.RegistrationGrpc;
 import io.moorage.mount.csi.v1.RegistrationStatus;
-import io.moorage.mount.csi.v1.RegistrationStatusResponse;
 import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -26,7 +25,7 @@ final class KubeletRegistration extends RegistrationGrpc.RegistrationImplBase {
     }
 
     @Override
-    public void getInfo(InfoRequest request, StreamObserver<PluginInfo> response) {
+    public void getInfo(Nothing request, StreamObserver<PluginInfo> response) {
         CsiCalls.answer(
                 response,
                 () -> PluginInfo.newBuilder()
@@ -38,13 +37,12 @@ final class KubeletRegistration extends RegistrationGrpc.RegistrationImplBase {
     }
 
     @Override
-    public void notifyRegistrationStatus(
-            RegistrationStatus status, StreamObserver<RegistrationStatusResponse> response) {
+    public void notifyRegistrationStatus(RegistrationStatus status, StreamObserver<Nothing> response) {
         if (status.getPluginRegistered()) {
             LOG.info("The kubelet has registered {}", driver);
         } else {
             LOG.error("The kubelet cannot register {}, and will try again: {}", driver, status.getError());
         }
-        CsiCalls.answer(response, RegistrationStatusResponse::getDefaultInstance);
+        CsiCalls.answer(response, Nothing::getDefaultInstance);
     }
 }

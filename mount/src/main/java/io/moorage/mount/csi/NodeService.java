@@ -2,18 +2,15 @@ package io.moorage.mount.csi;
 
 import io.grpc.stub.StreamObserver;
 import io.moorage.mount.control.MountSettings;
-import io.moorage.mount.csi.v1.NodeGetCapabilitiesRequest;
 import io.moorage.mount.csi.v1.NodeGetCapabilitiesResponse;
-import io.moorage.mount.csi.v1.NodeGetInfoRequest;
 import io.moorage.mount.csi.v1.NodeGetInfoResponse;
 import io.moorage.mount.csi.v1.NodeGetVolumeStatsRequest;
 import io.moorage.mount.csi.v1.NodeGetVolumeStatsResponse;
 import io.moorage.mount.csi.v1.NodeGrpc;
 import io.moorage.mount.csi.v1.NodePublishVolumeRequest;
-import io.moorage.mount.csi.v1.NodePublishVolumeResponse;
 import io.moorage.mount.csi.v1.NodeServiceCapability.RPC;
 import io.moorage.mount.csi.v1.NodeUnpublishVolumeRequest;
-import io.moorage.mount.csi.v1.NodeUnpublishVolumeResponse;
+import io.moorage.mount.csi.v1.Nothing;
 import io.moorage.mount.csi.v1.VolumeUsage;
 import io.moorage.protocol.v1.MountInfo;
 import java.io.IOException;
@@ -29,7 +26,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class NodeService extends NodeGrpc.NodeImplBase {
     private static final List<RPC.Type> CAPABILITIES =
-            List.of(RPC.Type.GET_VOLUME_STATS, RPC.Type.SINGLE_NODE_MULTI_WRITER);
+            List.of(RPC.Type.GET_VOLUME_STATS, RPC.Type.SINGLE_NODE_MULTI_WRITER, RPC.Type.VOLUME_MOUNT_GROUP);
 
     private final String machine;
     private final PodMounts mounts;
@@ -40,15 +37,14 @@ final class NodeService extends NodeGrpc.NodeImplBase {
     }
 
     @Override
-    public void nodeGetInfo(NodeGetInfoRequest request, StreamObserver<NodeGetInfoResponse> response) {
+    public void nodeGetInfo(Nothing request, StreamObserver<NodeGetInfoResponse> response) {
         CsiCalls.answer(
                 response,
                 () -> NodeGetInfoResponse.newBuilder().setNodeId(machine).build());
     }
 
     @Override
-    public void nodeGetCapabilities(
-            NodeGetCapabilitiesRequest request, StreamObserver<NodeGetCapabilitiesResponse> response) {
+    public void nodeGetCapabilities(Nothing request, StreamObserver<NodeGetCapabilitiesResponse> response) {
         var capabilities = NodeGetCapabilitiesResponse.newBuilder();
         CAPABILITIES.forEach(
                 type -> capabilities.addCapabilitiesBuilder().getRpcBuilder().setType(type));
@@ -56,23 +52,25 @@ final class NodeService extends NodeGrpc.NodeImplBase {
     }
 
     @Override
-    public void nodePublishVolume(
-            NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> response) {
+    public void nodePublishVolume(NodePublishVolumeRequest request, StreamObserver<Nothing> response) {
         CsiCalls.answer(response, () -> {
             Path target = path("target_path", request.getTargetPath());
             MountSettings settings = PublishSettings.read(request, mounts.directory());
-            mounts.publish(settings, target, AccessModes.isForOnePod(request.getVolumeCapability()));
-            return NodePublishVolumeResponse.getDefaultInstance();
+            mounts.publish(
+                    settings,
+                    target,
+                    AccessModes.isForOnePod(request.getVolumeCapability()),
+                    FsGroups.of(request.getVolumeCapability()));
+            return Nothing.getDefaultInstance();
         });
     }
 
     @Override
-    public void nodeUnpublishVolume(
-            NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> response) {
+    public void nodeUnpublishVolume(NodeUnpublishVolumeRequest request, StreamObserver<Nothing> response) {
         CsiCalls.answer(response, () -> {
             CsiCalls.required("volume_id", request.getVolumeId());
             mounts.unpublish(path("target_path", request.getTargetPath()));
-            return NodeUnpublishVolumeResponse.getDefaultInstance();
+            return Nothing.getDefaultInstance();
         });
     }
 

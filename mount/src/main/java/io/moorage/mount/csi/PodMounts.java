@@ -18,7 +18,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -28,15 +30,22 @@ import org.slf4j.LoggerFactory;
  * Mounts volumes into the directories of pods. A FUSE mount lies in a directory of the plugin, and each of its pods gets a bind mount of it.
  * It is removed with its last bind mount.
  *
- * <p>This class stores nothing: the kernel's mount table says which pod has which mount, and the {@link MountHolder} has the settings. It
+ * <p>This class stores nothing on disk: the kernel's mount table says which pod has which mount, and the {@link MountHolder} has the settings. It
  * examines no path that may be mounted, because that would wait for the daemon. Thread-safe.
  */
 @NullMarked
 final class PodMounts {
     private static final Logger LOG = LoggerFactory.getLogger(PodMounts.class);
 
+    /** The kubelet gives a call two minutes. */
+    private static final Duration FS_GROUP_PATIENCE = Duration.ofSeconds(90);
+
     private final MountHolder holder;
     private final Path directory;
+    private final FsGroups fsGroups = new FsGroups();
+
+    /** Of the mounts that {@link #release} has ended, while pods have them. */
+    private final Set<String> releasedDevices = ConcurrentHashMap.newKeySet();
 
     /** Targets. Kubernetes deletes events after an hour. */
     private final Cache<String, Boolean> reportedLosses =
@@ -57,21 +66,47 @@ final class PodMounts {
      * Returns only if the target shows the volume. The kubelet repeats this call for as long as the pod runs, and reports a failure as an
      * event of the pod.
      */
-    void publish(MountSettings wanted, Path target, boolean isForOnePod) throws IOException, MountException {
+    void publish(MountSettings wanted, Path target, boolean isForOnePod, OptionalInt fsGroup)
+            throws IOException, MountException {
         Optional<Mounted> present = KernelMounts.at(target);
-        if (present.isPresent()) {
+        if (present.isPresent() && !releasedDevices.contains(present.get().device())) {
             refresh(wanted, present.get());
-            return;
+        } else {
+            // Checks the credentials also for a mount that exists. While its cluster is away, the calls for other
+            // volumes
+            // do not wait.
+            MountInfo info = holder.describe(wanted);
+            boolean isWritable = !wanted.readOnly() && info.getReadOnlyReason().isEmpty();
+            bind(
+                    PublishSettings.noting(info, wanted),
+                    target,
+                    present,
+                    isForOnePod,
+                    isWritable ? fsGroup : OptionalInt.empty());
         }
-        // Checks the credentials also for a mount that exists. While its cluster is away, the calls for other volumes
-        // do not wait.
-        MountInfo info = holder.describe(wanted);
-        bind(PublishSettings.noting(info, wanted), target, isForOnePod);
+        try {
+            fsGroups.await(target, FS_GROUP_PATIENCE);
+        } catch (IOException e) {
+            unpublish(target);
+            throw e;
+        }
     }
 
-    private synchronized void bind(MountSettings wanted, Path target, boolean isForOnePod)
+    /**
+     * Ends a mount that no running process uses, so that exiting ones stop waiting for it. If the kubelet restarts a container of its pods,
+     * the next {@link #publish} puts a new mount on top of it.
+     */
+    synchronized void release(MountHolder.Stalled mount) throws MountException {
+        if (holder.abort(mount)) {
+            releasedDevices.add(mount.device());
+        }
+    }
+
+    /** @param former the released mount at the target */
+    private synchronized void bind(
+            MountSettings wanted, Path target, Optional<Mounted> former, boolean isForOnePod, OptionalInt fsGroup)
             throws IOException, MountException {
-        if (KernelMounts.at(target).isPresent()) {
+        if (!KernelMounts.at(target).equals(former)) {
             throw CsiCalls.failure(Status.ABORTED, "another call has mounted " + target + " just now");
         }
         if (!holder.awaitDaemon(Duration.ZERO)) {
@@ -96,11 +131,12 @@ final class PodMounts {
             }
             // Not its parents: if they are missing, this is not the kubelet's directory, and the pod would not see the
             // mount.
-            if (!Files.isDirectory(target)) {
+            if (former.isEmpty() && !Files.isDirectory(target)) {
                 Files.createDirectory(target);
             }
             KernelMounts.bind(mount.path(), target);
             LOG.info("Mounted {} at {}", mount.source(), target);
+            fsGroup.ifPresent(group -> fsGroups.start(target, group));
         } finally {
             removeUnused();
         }
@@ -146,13 +182,14 @@ final class PodMounts {
         if (reportedLosses.asMap().putIfAbsent(target, true) == null) {
             throw CsiCalls.failure(
                     Status.FAILED_PRECONDITION,
-                    "the mount was lost, because the node plugin and the mount daemon of this machine ended at the same time."
+                    "the mount was lost: it was abandoned, or the node plugin and the mount daemon of this machine ended at the same time."
                             + " Files that were closed or synced are safe. Delete the pod: a new one gets a new mount");
         }
     }
 
     /** Unmounts and removes the target. Needs neither the daemon nor the cluster, and also works for a lost mount. */
     synchronized void unpublish(Path target) throws IOException {
+        fsGroups.cancel(target);
         if (remove(target)) {
             LOG.info("Unmounted {}", target);
         }
@@ -185,6 +222,8 @@ final class PodMounts {
                 .filter(mounted -> !mounted.path().startsWith(directory + "/"))
                 .map(Mounted::device)
                 .collect(Collectors.toSet());
+        // The kernel gives the numbers of the others to new mounts.
+        releasedDevices.retainAll(boundDevices);
         Set<String> used = table.stream()
                 .filter(mounted -> boundDevices.contains(mounted.device()))
                 .map(Mounted::path)

@@ -121,6 +121,11 @@ public final class ServedMount {
         requests.tick();
     }
 
+    /** Ends all waits for the cluster, so that a mount that the kernel has given up ends without its unsent writes. */
+    public void discard() {
+        ended = true;
+    }
+
     /** Leaves further requests to the next daemon. */
     public void stopReading() {
         requests.stopReading();

@@ -36,6 +36,7 @@ public final class KernelMounts {
     private static final long MS_NODEV = 4;
     private static final long MS_NOATIME = 1024;
     private static final long MS_BIND = 4096;
+    private static final int MNT_FORCE = 1;
     private static final int MNT_DETACH = 2;
     private static final int UMOUNT_NOFOLLOW = 8;
     private static final int MAX_SYMBOLIC_LINKS = 40;
@@ -173,6 +174,11 @@ public final class KernelMounts {
         Libc.check(
                 Libc.mount(Libc.text(source), Libc.text(target), none, MS_BIND, none),
                 "mount " + source + " at " + target);
+    }
+
+    /** Detaches the FUSE file system at a path, and fails all its calls with ENOTCONN, also waiting ones and those of bind mounts. Needs root. */
+    public static void abort(Path path) throws IOException {
+        Libc.check(Libc.umount2(Libc.text(path), UMOUNT_NOFOLLOW | MNT_FORCE | MNT_DETACH), "abort " + path);
     }
 
     /** fusermount3 sends the connection over a socket that it inherits. ProcessBuilder cannot pass one on. */

@@ -15,9 +15,13 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.moorage.crds.CommonTypes.DeletionPolicy;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.NodeStatusBuilder;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.SnapshotStatusBuilder;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageClusterSpecBuilder;
+import io.moorage.crds.StorageClusterStatusBuilder;
+import io.moorage.crds.StorageSpecBuilder;
 import io.moorage.crds.StorageUser;
 import io.moorage.crds.StorageUserStatusBuilder;
 import io.moorage.crds.Volume;
@@ -202,6 +206,61 @@ class ControllerServiceTest {
         setStatus("pvc-grows", status -> status.sizeBytes(2 * GIB + 1));
         assertThat(expand(id, 2 * GIB + 1)).isEqualTo(2 * GIB + 1);
         assertThat(expand(id, GIB)).isEqualTo(2 * GIB + 1);
+    }
+
+    @Test
+    void sizeThatTheClusterRefusesIsFinalAndLeavesNothingBehind() {
+        StorageCluster small = named(new StorageCluster(), "small");
+        small.setSpec(StorageClusterSpecBuilder.builder()
+                .nodes(3)
+                .storage(StorageSpecBuilder.builder().overcommitPercent(100).build())
+                .build());
+        kubernetes.resource(small).create();
+        at(StorageCluster.class, "small").editStatus(cluster -> {
+            cluster.setStatus(StorageClusterStatusBuilder.builder()
+                    .nodes(List.of(NodeStatusBuilder.builder()
+                            .name("n")
+                            .state("Ready")
+                            .capacityBytes(10 * GIB)
+                            .build()))
+                    .build());
+            return cluster;
+        });
+        var typo = request("pvc-typo").putParameters("cluster", "small");
+        int writes = server.writes();
+        assertFails(
+                () -> controller.createVolume(
+                        typo.clone().setCapacityRange(bytes(11 * GIB)).build()),
+                "OUT_OF_RANGE",
+                "more than the 10Gi");
+        assertThat(server.writes()).isEqualTo(writes);
+
+        // The resizer repeats a size until an error is final. Only then does it take the claim's lowered request.
+        String id = provision(typo);
+        assertFails(() -> expand(id, 1024 * GIB), "OUT_OF_RANGE", "overcommitPercent");
+        assertThat(at(Volume.class, "pvc-typo").get().getSpec().size()).isEqualTo(new Quantity("1Gi"));
+        assertFails(() -> expand(id, 8 * GIB), "UNAVAILABLE", "not ready yet");
+        var second = request("pvc-second").putParameters("cluster", "small");
+        assertFails(
+                () -> controller.createVolume(
+                        second.clone().setCapacityRange(bytes(3 * GIB)).build()),
+                "OUT_OF_RANGE",
+                "more than the 2Gi");
+        setStatus("pvc-typo", status -> status.sizeBytes(8 * GIB));
+        assertThat(expand(id, 8 * GIB)).isEqualTo(8 * GIB);
+
+        // Another volume takes the space before the operator sees this one.
+        assertFails(() -> controller.createVolume(second.build()), "UNAVAILABLE", "not ready yet");
+        setStatus("pvc-second", status -> status.conditions(ready("False", "Overcommitted")));
+        assertFails(() -> controller.createVolume(second.build()), "OUT_OF_RANGE", "");
+        assertThat(at(Volume.class, "pvc-second").get()).isNull();
+    }
+
+    @Test
+    void volumeWhoseUserCannotBeCreatedIsNotLeftBehind() {
+        kubernetes.resource(named(new StorageUser(), "pvc-taken")).create();
+        assertFails(() -> controller.createVolume(request("pvc-taken").build()), "ALREADY_EXISTS", "StorageUser");
+        assertThat(at(Volume.class, "pvc-taken").get()).isNull();
     }
 
     @Test
