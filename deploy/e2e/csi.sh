@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The CSI driver on a real Kubernetes. Two pods write to one claim while the mount daemon and the node plugin are killed, the chart is
 # upgraded and the access key is rotated. Then: expansion, snapshots, clones, existing volumes, failed and lost mounts, deletion, csi-sanity.
+# csi-recovery.sh has the last steps.
 #
 # common.sh says what it needs, and has more settings. This test also needs privileged pods, and /dev/fuse on the machines.
 #   E2E_CSI_TOOLS      directory of csi-images.sh, whose images the machines have. Without it, the sidecars are pulled, csi-sanity
@@ -60,13 +61,13 @@ metadata: {name: $1}
 spec: {accessModes: [$2], resources: {requests: {storage: ${size:-1Gi}}}, storageClassName: "${class-$id}", ${3:-}}
 YAML
 }
-pod() { # NAME CLAIM [USER [COMMAND]]: has the claim at /data
+pod() { # NAME CLAIM [USER [COMMAND]]: has the claim at /data, and the fsGroup $group
   a apply --filename - >/dev/null <<YAML
 apiVersion: v1
 kind: Pod
 metadata: {name: $1, labels: {e2e: app}}
 spec:
-  securityContext: {runAsNonRoot: true, runAsUser: ${3:-10001}, seccompProfile: {type: RuntimeDefault}}
+  securityContext: {runAsNonRoot: true, runAsUser: ${3:-10001}, fsGroup: ${group:-null}, seccompProfile: {type: RuntimeDefault}}
   restartPolicy: Never
   terminationGracePeriodSeconds: 1
   containers:
@@ -305,4 +306,6 @@ YAML
   [ "$(phase)" = Succeeded ] || die "csi-sanity: $(s logs sanity --tail 150)"
   number "csi-sanity: $(s logs sanity | grep SUCCESS)"
 fi
+# shellcheck source=deploy/e2e/csi-recovery.sh
+. "$home/deploy/e2e/csi-recovery.sh"
 summary
