@@ -34,7 +34,9 @@ wait_for 60 "its data does not expire" stays
 k apply --filename - >/dev/null <<<"{apiVersion: $api_version, kind: Volume, metadata: {name: $kept}, spec: {clusterRef: {name: main}}}"
 has_user() { holds "storageuser/$kept" Ready; }
 wait_for 60 "the claim has its user again" has_user
-group=3000 pod open kept 10002 'exec 3>/data/unsent && until test -e /work/write; do sleep 0.2; done && echo unsent >&3 && touch /work/written'
+# It writes what the test puts into the FIFO, and closes the file only when it is killed.
+holds_file='mkfifo /work/fifo && exec dd bs=7 of=/data/unsent <>/work/fifo'
+group=3000 pod open kept 10002 "$holds_file"
 started open
 equal "the file after the Volume is back" "$(in_pod open 'cat /data/private/file')" precious
 k apply --filename - >/dev/null <<<"{apiVersion: $api_version, kind: Snapshot, metadata: {name: monday}, spec: {volumeRef: {name: $kept}}}"
@@ -53,7 +55,7 @@ k delete quota team >/dev/null
 
 step "pods end although their cluster is gone"
 claim lost ReadWriteMany
-pod stuck lost 10001 'exec 3>/data/unsent && until test -e /work/write; do sleep 0.2; done && echo unsent >&3 && touch /work/written'
+pod stuck lost 10001 "$holds_file"
 started stuck
 lost=$(volume_of lost)
 kubectl label persistentvolume "$lost" "e2e=$id" >/dev/null
@@ -67,15 +69,14 @@ identity() {
 }
 before=$(identity | sha256sum)
 k delete storagecluster main --cascade=foreground --timeout "${patience}s" >/dev/null
-for writer in open stuck; do
-  in_pod $writer 'touch /work/write'
-  wait_for 30 "$writer has unsent writes" in_pod $writer 'test -e /work/written'
-done
+for writer in open stuck; do in_pod $writer 'echo unsent >/work/fifo'; done
 plugin=$(driver_pod plugin '{.items[0].metadata.name}')
+logged() { s logs "$plugin" | grep "$1"; }
+wait_for 60 "the mount waits" logged "$lost: calls wait for the cluster"
 s exec "$plugin" -- touch "/tmp/abandon/$lost"
 a delete pod open stuck --timeout 120s >/dev/null
-logged() { s logs "$plugin" | grep "$1"; }
 wait_for 30 "the log says what is lost" logged "Abandoned the mount of $lost on request: 7 unsent bytes are lost"
+wait_for 30 "the log says why the other pod could end" logged "Releasing the mount of $kept"
 wait_for 30 "the log says what is kept" logged "keeps 7 unsent bytes of $kept"
 
 step "a restore of the namespace, with the Secrets last"
