@@ -124,8 +124,10 @@ public final class CsiMain {
     }
 
     private void startDaemon() throws IOException, InterruptedException {
+        DaemonMetricsServer metrics = DaemonMetricsServer.inPod(System.getenv());
         Succession succession = awaitTurn(Role.DAEMON);
         MountDaemon daemon = MountDaemon.start(stateDirectory());
+        metrics.serve(daemon.metrics()::scrape);
         holdMounts(succession, daemon::hasHolder, () -> daemon.mountCount() == 0, daemon);
     }
 
