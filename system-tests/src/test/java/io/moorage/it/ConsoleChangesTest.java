@@ -227,5 +227,11 @@ class ConsoleChangesTest {
                     .as(path)
                     .isEqualTo(existed);
         }
+
+        succeeded(rest("PUT", "/" + volume + "/files/gone/b", "x"));
+        assertThat(send(admin, "POST", "restore?volume=" + volume + "&from=then&only=gone/", "")
+                        .body())
+                .contains("1 removed", "moorage snapshot restore ")
+                .doesNotContain("moorage rm ");
     }
 }

@@ -170,7 +170,7 @@ public record TimePage(
         // "moorage snapshot restore" refuses a path that the state lacks.
         boolean wasMissing = !source.path().isEmpty()
                 && result.path("removed").asLong() > 0
-                && visit.api().find(visit.api().request("HEAD", source.rest())).isEmpty();
+                && visit.api().isMissing(visit.api().request("HEAD", source.rest()));
         String command = wasMissing
                 ? ShellLine.of(
                         source.isDirectory() ? "moorage rm -r" : "moorage rm",

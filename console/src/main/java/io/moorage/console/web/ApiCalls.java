@@ -75,6 +75,11 @@ public final class ApiCalls {
                 : Optional.of(checked(response));
     }
 
+    /** Whether the answer is 404. */
+    public boolean isMissing(InternalRequest request) throws IOException {
+        return request.capture(exchange).getStatus() == 404;
+    }
+
     /** Streams the response to the browser, also if it is an error. */
     public void forward(InternalRequest request) throws IOException {
         request.forward(exchange);
