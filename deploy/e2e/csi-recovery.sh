@@ -76,8 +76,7 @@ wait_for 60 "the mount waits" logged "$lost: calls wait for the cluster"
 s exec "$plugin" -- touch "/tmp/abandon/$lost"
 a delete pod open stuck --timeout 120s >/dev/null
 wait_for 30 "the log says what is lost" logged "Abandoned the mount of $lost on request: 7 unsent bytes are lost"
-wait_for 30 "the log says why the other pod could end" logged "Releasing the mount of $kept"
-wait_for 30 "the log says what is kept" logged "keeps 7 unsent bytes of $kept"
+wait_for 60 "the log says what is kept" logged "keeps 7 unsent bytes of $kept"
 
 step "a restore of the namespace, with the Secrets last"
 k annotate volumes --all moorage.io/allow-deletion=true >/dev/null
@@ -91,13 +90,17 @@ recovered
 k wait volumes,snapshots.moorage.io,storageusers --all --for condition=Ready --timeout "${patience}s" >/dev/null
 equal "keys, CA and snapshot" "$(identity | sha256sum)" "$before"
 for owned in secret/main-ca secret/client "storageuser/$kept"; do k wait "$owned" --for 'jsonpath={.metadata.ownerReferences[0].uid}' --timeout 60s >/dev/null; done
-pod last kept 10002
+# It exits by itself at SIGTERM. The kernel then closes its file, and SIGKILL has no effect any more.
+pod last kept 10002 "mkfifo /work/fifo && trap 'exit 0' TERM && exec >/data/last <>/work/fifo && read -r _ && echo unsent && read -r _"
 started last
-equal "the claim after the restore" "$(in_pod last 'ls /data' | xargs)" "private unsent"
+equal "the claim after the restore" "$(in_pod last 'ls /data' | xargs)" "last private unsent"
 wait_for 60 "the daemon has sent the kept bytes" in_pod last 'grep unsent /data/unsent'
-a delete pod last >/dev/null
 
-step "the namespace can be deleted although claims are bound"
+step "the namespace can be deleted although claims are bound; a pod that waits in exit ends"
 k wait "volume/$kept" --for 'jsonpath={.metadata.annotations.moorage\.io/bound-claim}' --timeout 60s >/dev/null
 kubectl delete namespace "$namespace" --wait=false >/dev/null
 k wait "volume/$kept" --for delete --timeout 120s >/dev/null
+k wait pods --selector app.kubernetes.io/component=api-server --for delete --timeout 120s >/dev/null
+in_pod last 'echo >/work/fifo'
+a delete pod last --timeout 120s >/dev/null
+wait_for 10 "the log says why the pod could end" logged "Releasing the mount of $kept"
