@@ -1,5 +1,7 @@
 package io.moorage.it.fuzz;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import com.sun.management.ThreadMXBean;
 import io.moorage.api.s3.auth.PoliciesTarget;
 import io.moorage.api.s3.auth.SignaturesTarget;
@@ -17,6 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** Jazzer's entry point. Runs one {@link FuzzTarget}, and fails if an input takes too much memory or CPU time. */
 @NullMarked
@@ -53,6 +56,8 @@ public final class Fuzzer {
 
     /** Creates the target that the only argument names. */
     public static void fuzzerInitialize(String[] arguments) throws Exception {
+        // Parsers log their refusals, of which there are millions.
+        ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.OFF);
         fuzzed = Objects.requireNonNull(TARGETS.get(arguments[0]), arguments[0]).call();
     }
 

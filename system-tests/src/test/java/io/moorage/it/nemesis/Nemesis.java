@@ -3,6 +3,7 @@ package io.moorage.it.nemesis;
 import static org.awaitility.Awaitility.await;
 
 import io.moorage.it.ApiServerFixture;
+import io.moorage.it.MountPair;
 import io.moorage.it.TestUsers;
 import io.moorage.it.nemesis.cluster.Fault;
 import io.moorage.it.nemesis.cluster.NodeCluster;
@@ -94,9 +95,10 @@ final class Nemesis {
         Map<String, Counts> operations = new TreeMap<>();
         try (NodeCluster cluster = new NodeCluster(directory, nodes, INDEPENDENT_CLIENTS, node -> SETTINGS, timeline);
                 ApiServerFixture api = new ApiServerFixture(
-                        cluster.clients().get(0), cluster.volume().group())) {
+                        cluster.clients().get(0), cluster.volume().group());
+                MountPair mounts = new MountPair()) {
             api.createBucket(cluster.volume().name());
-            cluster.extentWorker().tiers().ifPresent(tiers -> tiers.connect(api.client()));
+            cluster.extentWorker().mover().connect(api.client());
             if (Boolean.getBoolean("nemesis.encrypted")) {
                 TestControlPlane.changeSettings(
                         cluster.clients().get(0),
@@ -110,7 +112,7 @@ final class Nemesis {
             }
             Workload s3 = new S3Workload(
                     S3Clients.of(TestUsers.ADMIN, api.s3()), cluster.volume().name(), MAX_FILE_SIZE);
-            List<Workload> workloads = Stream.concat(
+            List<Workload> workloads = new ArrayList<>(Stream.concat(
                             workloads(VolumeClients.of(cluster.volume(), cluster.clients()), MAX_FILE_SIZE).stream(),
                             Stream.of(
                                     s3,
@@ -118,7 +120,11 @@ final class Nemesis {
                                             cluster.clients().get(1),
                                             cluster.volume().group())))
                     .filter(each -> workloadNames.isEmpty() || workloadNames.contains(each.name()))
-                    .toList();
+                    .toList());
+            if (workloadNames.contains("mounts") || workloadNames.isEmpty() && MountPair.isPossible()) {
+                workloads.add(
+                        new TwoMountsWorkload(mounts.mount(api, directory.resolve("mounts")), mounts::killDaemon));
+            }
             ClientThreads threads = new ClientThreads(workloads, seed);
             try {
                 awaitProgress(workloads);
@@ -175,8 +181,7 @@ final class Nemesis {
                 workload.deleteVolumes();
             }
             List<String> differences = cluster.extentWorker().finish();
-            moves = (cluster.extentWorker().movedBytes() >> 20) + " MiB between groups"
-                    + cluster.extentWorker().tiers().map(tiers -> ", " + tiers).orElse("");
+            moves = cluster.extentWorker().mover().toString();
             cluster.awaitCaughtUp();
             return differences.stream()
                     .map(difference -> new Anomaly("extents", difference, timeline.faults()))

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   <li>nemesis.encrypted: whether the volume is encrypted, compressed and deduplicated. Default false
  *   <li>nemesis.cold: whether extents are offloaded and recalled; needs more than 3 nodes. Default false
  *   <li>nemesis.faults: names of {@link Fault}s, separated by commas. Default: all
- *   <li>nemesis.workloads: names of {@link Workload}s, separated by commas. Default: all
+ *   <li>nemesis.workloads: names of {@link Workload}s, separated by commas. Default: all; "mounts" only as root with FUSE
  * </ul>
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs all addresses of 127.0.0.0/8, and POSIX signals")

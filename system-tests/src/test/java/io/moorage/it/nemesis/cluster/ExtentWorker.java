@@ -8,15 +8,13 @@ import io.moorage.admin.placement.SpaceBalance;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
-import io.moorage.client.cluster.GroupSnapshot;
-import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.it.Outboxes;
 import io.moorage.mover.relocation.GroupMove;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Pace;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -25,9 +23,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Does for extents what the mover does, in a thread of its own and without its pauses: delivers releases, compares
- * groups, and moves extents from one random group to another. With nemesis.cold it also moves them between tiers. Does nothing in a
- * cluster with one group. Thread-safe.
+ * Keeps a mover at work through a {@link MoverDriver}, and compares the groups meanwhile and afterwards. Starts no mover in a cluster with
+ * one group. Thread-safe.
  */
 public final class ExtentWorker implements AutoCloseable {
     private static final long MAX_MOVE_BYTES = 12L << 20;
@@ -40,45 +37,34 @@ public final class ExtentWorker implements AutoCloseable {
     private final NodeCluster cluster;
     private final MoorageClient client;
 
-    private final Optional<TierWorker> tiers;
+    private final MoverDriver mover;
     private final List<String> differences = new CopyOnWriteArrayList<>();
     private final Thread thread = new Thread(this::work, "extent-worker");
     private volatile boolean stopped;
-    private volatile long movedBytes;
 
-    ExtentWorker(NodeCluster cluster, MoorageClient client) {
+    ExtentWorker(NodeCluster cluster, MoorageClient client, Path work) throws IOException {
         this.cluster = cluster;
         this.client = client;
 
-        this.tiers =
-                Boolean.getBoolean("nemesis.cold") ? Optional.of(new TierWorker(cluster, client)) : Optional.empty();
+        this.mover = new MoverDriver(
+                cluster,
+                client,
+                Optional.of(work.resolve("cold")).filter(directory -> Boolean.getBoolean("nemesis.cold")));
         thread.setDaemon(true);
         if (cluster.groups().size() > 1) {
             thread.start();
         }
     }
 
-    /** Ends what the worker is doing, at whatever step it is. It then begins anew. */
-    void interrupt() {
-        thread.interrupt();
-    }
-
     /** Waits until extents have moved, which they do only while the cluster is healthy. */
     public void awaitFirstMove() {
         if (cluster.groups().size() > 1) {
-            await().atMost(LIMIT)
-                    .until(() -> movedBytes > 0
-                            && tiers.map(TierWorker::hasMovedBothWays).orElse(true));
+            await().atMost(LIMIT).until(mover::hasMoved);
         }
     }
 
-    public Optional<TierWorker> tiers() {
-        return tiers;
-    }
-
-    /** Bytes moved from one group to another. */
-    public long movedBytes() {
-        return movedBytes;
+    public MoverDriver mover() {
+        return mover;
     }
 
     private void work() {
@@ -86,20 +72,17 @@ public final class ExtentWorker implements AutoCloseable {
         while (!stopped) {
             try {
                 ClusterSnapshot snapshot = cluster.snapshot();
-                Outboxes.deliver(client, snapshot);
+                mover.round(snapshot);
                 if (random.nextInt(4) == 0) {
                     auditWhileClientsWrite(snapshot);
                 }
-                move(snapshot, random);
-                if (tiers.isPresent()) {
-                    tiers.get().step(random);
-                }
+
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
             } catch (MoorageException e) {
                 // A fault. The next round does what is left.
                 Thread.interrupted();
             } catch (InterruptedException e) {
-                // By interrupt(). The next round does what is left.
+                // By close().
             } catch (IOException | RuntimeException e) {
                 differences.add("work on extents failed: " + e);
                 cluster.log("work on extents failed: " + e);
@@ -107,26 +90,12 @@ public final class ExtentWorker implements AutoCloseable {
         }
     }
 
-    private void move(ClusterSnapshot snapshot, SplittableRandom random) throws IOException, InterruptedException {
-        List<GroupSnapshot> groups = new ArrayList<>(snapshot.ledGroups());
-        if (!snapshot.isComplete() || groups.size() < 2) {
-            return;
-        }
-        GroupSnapshot from = groups.remove(random.nextInt(groups.size()));
-        GroupSnapshot to = groups.get(random.nextInt(groups.size()));
-        if (from.isSharedDataGroup() && to.isSharedDataGroup() && to.areAll(ReplicaHealth.COMPLETE)) {
-            move(snapshot, from.id(), to.id());
-        }
-    }
-
     private long move(ClusterSnapshot snapshot, GroupId from, GroupId to) throws IOException, InterruptedException {
-        long bytes = new GroupMove(client, snapshot, new SpaceBalance.Move(from, to, MAX_MOVE_BYTES, "of the test"))
+        return new GroupMove(client, snapshot, new SpaceBalance.Move(from, to, MAX_MOVE_BYTES, "of the test"))
                 .run(Pace.UNLIMITED);
-        movedBytes = movedBytes + bytes;
-        return bytes;
     }
 
-    /** Moves everything from one group to another, and repeats that until it succeeds. The worker must be closed. */
+    /** Moves everything from one group to another without a mover, for tests of single steps. The worker must be closed. */
     public void moveAll(GroupId from, GroupId to) {
         patiently(() -> {
             while (move(cluster.snapshot(), from, to) > 0) {
@@ -168,6 +137,10 @@ public final class ExtentWorker implements AutoCloseable {
      */
     public List<String> finish() throws IOException {
         close();
+        patiently(() -> {
+            mover.reopen();
+            return true;
+        });
         for (NodeHandle node : cluster.nodes()) {
             node.send("clock " + DAY.toMillis());
         }
@@ -193,9 +166,7 @@ public final class ExtentWorker implements AutoCloseable {
 
     private ClusterSnapshot deliverAll() throws IOException {
         while (true) {
-            if (tiers.isPresent()) {
-                tiers.get().deleteReleased();
-            }
+            mover.deleteReleased();
             ClusterSnapshot snapshot = cluster.snapshot();
             if (Outboxes.deliver(client, snapshot) == 0
                     && snapshot.ledGroups().size() == cluster.groups().size()
@@ -215,6 +186,7 @@ public final class ExtentWorker implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        mover.close();
         if (thread.isAlive()) {
             throw new IllegalStateException("the work on extents does not end: " + List.of(thread.getStackTrace()));
         }

@@ -25,7 +25,7 @@ public record Fault(String name, boolean needsHealth, Injection injection) {
 
     static final Repair NOTHING_TO_REPAIR = () -> {};
 
-    /** @param names separated by commas; empty for all faults */
+    /** @param names separated by commas; empty for all faults. "operator" is another name of "mover" */
     public static List<Fault> named(String names) {
         List<Fault> all = Stream.of(ProcessFaults.ALL, NetworkFaults.ALL, DiskFaults.ALL)
                 .flatMap(List::stream)
@@ -33,7 +33,7 @@ public record Fault(String name, boolean needsHealth, Injection injection) {
         if (names.isBlank()) {
             return all;
         }
-        List<String> chosen = Arrays.asList(names.split(","));
+        List<String> chosen = Arrays.asList(names.replace("operator", "mover").split(","));
         List<String> known = all.stream().map(Fault::name).toList();
         if (!known.containsAll(chosen)) {
             throw new IllegalArgumentException("unknown fault in " + chosen + "; known are " + known);

@@ -36,7 +36,7 @@ import java.util.stream.IntStream;
 /**
  * Storage nodes in processes of their own, connected by a {@link SimulatedNetwork}. Three nodes have one group. More
  * have one group each, of three replicas, and the volume has its extents in all of them. A {@link Healer} replaces lost
- * replicas, and {@link ExtentWorker} moves and frees extents. Not thread-safe, but its clients are.
+ * replicas, and the mover of an {@link ExtentWorker} moves and frees extents. Not thread-safe, but its clients are.
  */
 public final class NodeCluster implements AutoCloseable {
     private static final Duration NODE_TIMEOUT = Duration.ofSeconds(2);
@@ -87,8 +87,8 @@ public final class NodeCluster implements AutoCloseable {
             this.groups = createGroups();
             await().atMost(RECOVERY_LIMIT).until(() -> snapshot().ledGroups().size() == groups.size());
             this.volume = createVolume(groups.get(0));
-            this.extentWorker = new ExtentWorker(this, adminClient);
-        } catch (RuntimeException e) {
+            this.extentWorker = new ExtentWorker(this, adminClient, work);
+        } catch (IOException | RuntimeException e) {
             close();
             throw e;
         }

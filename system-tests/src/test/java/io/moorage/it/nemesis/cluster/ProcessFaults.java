@@ -31,7 +31,7 @@ final class ProcessFaults {
             new Fault("drain", false, ProcessFaults::drain),
             new Fault("clock", false, ProcessFaults::setClocks),
             new Fault("outage", false, ProcessFaults::stopTwoForAnHour),
-            new Fault("operator", false, ProcessFaults::interruptOperator));
+            new Fault("mover", false, ProcessFaults::restartMover));
 
     private ProcessFaults() {}
 
@@ -181,10 +181,10 @@ final class ProcessFaults {
         return cluster::startAll;
     }
 
-    /** Ends the work on extents at whatever step it is, as if the operator had been killed; a new one begins. */
-    private static Fault.Repair interruptOperator(NodeCluster cluster, SplittableRandom random) {
-        cluster.log("interrupt the operator");
-        cluster.extentWorker().interrupt();
+    /** Ends the jobs of the mover at whatever step they are. A new mover begins without its memory. */
+    private static Fault.Repair restartMover(NodeCluster cluster, SplittableRandom random) {
+        cluster.log("restart the mover");
+        cluster.extentWorker().mover().close();
         return Fault.NOTHING_TO_REPAIR;
     }
 
