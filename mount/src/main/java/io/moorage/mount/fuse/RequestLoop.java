@@ -160,7 +160,9 @@ final class RequestLoop {
         int opcode = message.getInt(4);
         long id = FuseRequest.idOf(message.getLong(8));
         if (opcode == Opcode.INTERRUPT) {
-            FuseRequest target = inFlight.get(FuseRequest.idOf(message.getLong(FuseRequest.HEADER_BYTES)));
+            boolean isWhole = message.limit() >= FuseRequest.HEADER_BYTES + Long.BYTES;
+            FuseRequest target =
+                    isWhole ? inFlight.get(FuseRequest.idOf(message.getLong(FuseRequest.HEADER_BYTES))) : null;
             if (target != null) {
                 target.signal();
             }
@@ -172,8 +174,9 @@ final class RequestLoop {
             return null;
         }
         int length = opcode == Opcode.WRITE ? FuseCalls.WRITE_DATA_OFFSET : message.limit();
-        ByteBuffer own =
-                ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN).put(0, message, 0, length);
+        ByteBuffer own = ByteBuffer.allocate(length)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .put(0, message, 0, Math.min(length, message.limit()));
         RequestJournal.Entry entry = journal.add(id, own);
         while (entry == null) {
             forgetInherited();
