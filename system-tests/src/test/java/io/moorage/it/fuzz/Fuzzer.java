@@ -7,6 +7,7 @@ import io.moorage.api.s3.auth.PoliciesTarget;
 import io.moorage.api.s3.auth.SignaturesTarget;
 import io.moorage.api.s3.bucket.XmlTarget;
 import io.moorage.backup.ResticTarget;
+import io.moorage.mount.fuse.FuseTarget;
 import io.moorage.protocol.bulk.BulkFramesTarget;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -28,6 +29,7 @@ public final class Fuzzer {
     static final Map<String, Callable<FuzzTarget>> TARGETS = new TreeMap<>(Map.of(
             "aws-chunked", AwsChunkedTarget::new,
             "bulk-frames", BulkFramesTarget::new,
+            "fuse", FuseTarget::new,
             "policies", PoliciesTarget::new,
             "restic", ResticTarget::new,
             "signatures", SignaturesTarget::new,
