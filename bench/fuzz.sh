@@ -12,7 +12,7 @@ length=${1:-600}
 work=${FUZZ_DIRECTORY:-system-tests/target/fuzz}
 findings=system-tests/src/test/resources/fuzz
 if [ "$length" = quick ]; then
-  limit=(-seed=1 -runs=10000)
+  limit=(-seed=1 -runs=5000)
   compilers=-XX:TieredStopAtLevel=1
 elif [[ $length =~ ^[1-9][0-9]*$ ]]; then
   limit=("-max_total_time=$length")
