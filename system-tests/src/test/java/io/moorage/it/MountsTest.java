@@ -136,7 +136,7 @@ class MountsTest {
         assertStatus(rest.put(path("d/f"), bytes(3)), 200);
         assertStatus(rest.put(path("d/new/g"), bytes(3)), 201);
         assertThat(mount.lookup(directory, "f").getPosix())
-                .returns(file, PosixFields::getFileId)
+                .doesNotReturn(file, PosixFields::getFileId)
                 .returns(FILE, PosixFields::getMode)
                 .returns(7, PosixFields::getUid);
         assertThat(mount.lookup(directory, "new").getPosix())
@@ -151,14 +151,19 @@ class MountsTest {
         assertThat(polled.getChangesList())
                 .filteredOn(change -> change.getParentId() == directory)
                 .extracting(Invalidation::getName)
-                .containsExactly("f", "new");
+                .containsExactly("f", "f", "new");
         assertThat(polled.getChangesList())
                 .filteredOn(change -> change.getFileId() == file)
+                .last()
+                .returns(0L, Invalidation::getVersion);
+        assertThat(polled.getChangesList())
+                .filteredOn(change -> change.getName().equals("f"))
                 .last()
                 .returns(mount.lookup(directory, "f").getVersion(), Invalidation::getVersion);
 
         assertStatus(json("POST", "/storage/volumes/" + volume + "/snapshots", "{'name':'s'}"), 201);
-        mount.write(file, 0, bytes(9));
+        long replacement = mount.lookup(directory, "f").getPosix().getFileId();
+        mount.write(replacement, 0, bytes(9));
         MountCalls earlier = mount(S3Fixture.reader(), "d/");
         MountInfo state = earlier.ok(describing("s")).getInfo();
         earlier.stateVersion = state.getStateVersion();
@@ -166,11 +171,11 @@ class MountsTest {
         assertThat(earlier.read(FileRef.newBuilder().setKey("d/f"), 0, 100)).hasSize(3);
 
         assertStatus(json("PATCH", "/storage/volumes/" + volume, "{'quota':{'bytes':1048576}}"), 200);
-        assertThat(mount.call(writing(file, 0, 2 * MIB), bytes(2 * MIB))
+        assertThat(mount.call(writing(replacement, 0, 2 * MIB), bytes(2 * MIB))
                         .response()
                         .getError())
                 .isEqualTo(MountError.MOUNT_ERROR_QUOTA);
-        assertProblem(mount.send(writing(file, 0, 10), bytes(9)), 400, "length-mismatch");
+        assertProblem(mount.send(writing(replacement, 0, 10), bytes(9)), 400, "length-mismatch");
         assertProblem(mount.send(MountRequest.newBuilder(), new byte[0]), 400, "invalid-argument");
         check();
     }

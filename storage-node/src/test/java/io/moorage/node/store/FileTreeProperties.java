@@ -30,7 +30,7 @@ class FileTreeProperties {
     @Property(tries = 40, seed = "1")
     void treesEqualTheirModelsAndLeaveNothingBehind(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
         boolean migrates = seed % 4 == 0;
-        TreeSimulation simulation = new TreeSimulation(seed, !migrates, 2 + (int) (seed % 3));
+        TreeSimulation simulation = new TreeSimulation(seed, !migrates, 2 + (int) (seed % 3), GroupStore.NEWEST_FORMAT);
         for (int step = 0; step < 200; step++) {
             simulation.step();
         }

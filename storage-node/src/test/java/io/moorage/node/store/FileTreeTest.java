@@ -15,6 +15,7 @@ import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ExtendedAttribute;
 import io.moorage.protocol.v1.JoinExtents;
+import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
@@ -23,15 +24,20 @@ import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.PosixChange;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.ReleasePin;
+import io.moorage.protocol.v1.RestoreProgress;
+import io.moorage.protocol.v1.RestoreState;
+import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VolumeSpec;
 import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What {@link FileTreeProperties} does not reach: limits, costs, damage, and groups of an earlier format. */
 class FileTreeTest {
@@ -125,6 +131,78 @@ class FileTreeTest {
         create(id(create(TreePaths.ROOT_ID, "d", FileModes.DIRECTORY)), "n".repeat(255), FileModes.REGULAR);
         assertThat(call(moving("d", deepest, "longer")).getError()).isEqualTo(MountError.MOUNT_ERROR_NAME_TOO_LONG);
         assertThat(TreeStore.entries(group.store.view(), volume, 0)).containsKey("d/");
+        assertThat(group.store.view().checkReferences(volume).getFaultsList()).isEmpty();
+    }
+
+    private Entry entry(String key) {
+        return group.store.view().stat(volume, key, 0, false).orElseThrow();
+    }
+
+    private MountResponse write(WriteCall.Builder write) {
+        return call(MountRequest.newBuilder().setWrite(write));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "truncate, colour",
+        "append,   colour",
+        "utimens,  colour md5chksum",
+        "chmod,    Mtime colour md5chksum s3cmd-attrs"
+    })
+    void storedTimesAndDigestsGoWithWhatTheyDescribe(String change, String kept) {
+        Command.Builder put = SingleVolume.put("f", "bytes");
+        Stream.of("Mtime", "colour", "md5chksum", "s3cmd-attrs")
+                .forEach(name -> put.getPutBuilder().addMetadataBuilder().setName(name).setValue("1"));
+        group.apply(volume, put);
+        long file = FileIndex.idOf(entry("f"));
+        Command.Builder append = Command.newBuilder();
+        append.getAppendBuilder().setKey("f").setContent(put.getPut().getContent());
+        switch (change) {
+            case "truncate" -> write(WriteCall.newBuilder().setFileId(file).setTruncateTo(1));
+            case "append" -> group.apply(volume, append);
+            case "utimens" -> change(file, PosixChange.newBuilder().setModifiedNow(true));
+            default -> change(file, PosixChange.newBuilder().setPermissions(0600));
+        }
+        assertThat(entry("f").getMetadataList()).extracting(MetadataItem::getName).containsExactly(kept.split(" "));
+        assertThat(FileIndex.idOf(entry("f"))).isEqualTo(file);
+    }
+
+    @Test
+    void growingAndConditionalWritesCutNothingOff() {
+        group.apply(volume, SingleVolume.put("f", "bytes"));
+        Entry before = entry("f");
+        WriteCall call = WriteCall.newBuilder().setFileId(FileIndex.idOf(before)).build();
+        assertThat(write(call.toBuilder().setGrowTo(2)).getFile().getSize()).isEqualTo(5);
+        assertThat(write(call.toBuilder().setGrowTo(9)).getFile().getSize()).isEqualTo(9);
+        assertThat(write(call.toBuilder().setGrowTo(-1)).getError()).isEqualTo(MountError.MOUNT_ERROR_TOO_LARGE);
+        assertThat(write(call.toBuilder().setTruncateTo(0).setRequiredVersion(before.getVersion())).getError())
+                .isEqualTo(MountError.MOUNT_ERROR_STALE);
+        assertThat(group.content(group.store.view(), volume, entry("f")).toStringUtf8()).isEqualTo("bytes\0\0\0\0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestoreRenamesDirectoriesAndSwappedFilesBackWithTheirIds(boolean inSteps) {
+        List<String> keys = List.of("m/", "m/f", "x", "y");
+        Stream.of("m/f", "x", "y", "z").forEach(key -> group.apply(volume, SingleVolume.put(key, key)));
+        List<Long> ids = keys.stream().map(key -> FileIndex.idOf(entry(key))).toList();
+        long state = snapshot(volume, "s");
+        Stream.of("m a", "x t", "y x", "t y")
+                .forEach(names -> call(moving(names.substring(0, 1), TreePaths.ROOT_ID, names.substring(2))));
+        long changed = FileIndex.idOf(entry("z"));
+        write(WriteCall.newBuilder().setFileId(changed).setTruncateTo(0));
+
+        if (inSteps) {
+            Result step = group.apply(volume, SingleVolume.startRestore(volume, state, "", "undo"));
+            while (step.getVolume().getRestore().getPhase() != RestoreProgress.Phase.PHASE_DONE) {
+                step = group.apply(volume, SingleVolume.continueRestore(volume, 1));
+                assertThat(group.store.view().checkReferences(volume).getFaultsList()).isEmpty();
+            }
+        } else {
+            group.apply(volume, Command.newBuilder().setRestoreState(RestoreState.newBuilder().setVersion(state)));
+        }
+        assertThat(keys).map(key -> FileIndex.idOf(entry(key))).isEqualTo(ids);
+        assertThat(FileIndex.idOf(entry("z"))).isGreaterThan(changed);
         assertThat(group.store.view().checkReferences(volume).getFaultsList()).isEmpty();
     }
 

@@ -55,7 +55,8 @@ class StoreFormatTest {
         "8, 2832315470417473992",
         "9, -6703258250786125331",
         "10, 8371633729979045552",
-        "11, 3967670116821037554"
+        "11, 3967670116821037554",
+        "12, -336536798622373631"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -70,17 +71,18 @@ class StoreFormatTest {
         assertThat(hash).isEqualTo(expected);
     }
 
-    @Test
-    void mountableVolumesWriteTheSameBytesAsInAllBuildsOfFormat11() {
+    @ParameterizedTest
+    @CsvSource({"11, 171674308357749782", "12, 6213172658057832174"})
+    void mountableVolumesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 8; seed++) {
-            TreeSimulation simulation = new TreeSimulation(seed, true, seed % 2 == 0 ? 2 : ExtentPages.FAN_OUT);
+            TreeSimulation simulation = new TreeSimulation(seed, true, seed % 2 == 0 ? 2 : ExtentPages.FAN_OUT, storeFormat);
             for (int step = 0; step < 200; step++) {
                 simulation.step();
             }
             hash = 31 * (31 * hash + simulation.group.hash)
                     + simulation.group.store.position().hash();
         }
-        assertThat(hash).isEqualTo(171674308357749782L);
+        assertThat(hash).isEqualTo(expected);
     }
 
     /** Returns what a store is created from, as if it had been raised to a format before its first log entry. */

@@ -26,6 +26,10 @@ final class TreeModel {
             return new Node(other, mode, isImplied, id);
         }
 
+        Node withId(long other) {
+            return new Node(bytes, mode, isImplied, other);
+        }
+
         Node implied(boolean value) {
             return new Node(bytes, mode, value, id);
         }

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.store.TreeModel.Node;
 import io.moorage.protocol.FileModes;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.BuildTree;
@@ -55,6 +56,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -95,8 +97,8 @@ final class TreeSimulation {
     private Modelled volume = new Modelled();
     private TreeModel model;
 
-    TreeSimulation(long seed, boolean hasExtentFiles, int pageFanOut) {
-        this.group = new TreeStore(pageFanOut);
+    TreeSimulation(long seed, boolean hasExtentFiles, int pageFanOut, int format) {
+        this.group = new TreeStore(pageFanOut, format);
         this.random = new Random(seed);
         this.hasExtentFiles = hasExtentFiles;
         volume.spec = VolumeSpec.newBuilder().setName("v").setMountable(random.nextBoolean());
@@ -373,6 +375,21 @@ final class TreeSimulation {
         return !result.hasFailure();
     }
 
+    private boolean renumbers() {
+        return group.store.format() >= StoreLimits.REPLACEMENT_FORMAT;
+    }
+
+    private void replaced(String key) {
+        model.keys.compute(key, (each, node) -> renumbers() ? node.withId(0) : node);
+    }
+
+    private boolean hasSameExtents(String one, String other) {
+        StoreView view = group.store.view();
+        return view.stat(volume.id, one, 0, false)
+                .map(Entry::getExtentsList)
+                .equals(view.stat(volume.id, other, 0, false).map(Entry::getExtentsList));
+    }
+
     private void keyCommand(int choice) {
         String key = random.nextBoolean() ? newKey() : anyKey(each -> !each.endsWith("/"), "a");
         String source = anyKey(each -> !each.endsWith("/") && !each.contains("//"), "b");
@@ -388,6 +405,7 @@ final class TreeSimulation {
                         key,
                         true)) {
                     model.put(key, bytes);
+                    replaced(key);
                 }
             }
             case 3 -> {
@@ -401,6 +419,7 @@ final class TreeSimulation {
                         key,
                         true)) {
                     model.put(key, bytes);
+                    replaced(key);
                 }
             }
             case 4 -> {
@@ -415,12 +434,16 @@ final class TreeSimulation {
                 }
             }
             case 5 -> {
+                boolean sharesBytes = hasSameExtents(key, source);
                 if (writes(
                         Command.newBuilder()
                                 .setCopy(Copy.newBuilder().setFrom(source).setTo(key)),
                         key,
                         original != null)) {
                     model.store(key, original.bytes(), original.mode());
+                    if (!sharesBytes) {
+                        replaced(key);
+                    }
                 }
             }
             case 6 -> {
@@ -530,9 +553,26 @@ final class TreeSimulation {
         });
         if (model.isBuilt) {
             learn(key -> snapshot.hasFields || !key.startsWith(path));
+            if (renumbers()) {
+                checkRestoredIds(before, path);
+            }
         } else {
             model.keys.keySet().removeIf(key -> key.endsWith("/"));
         }
+    }
+
+    /** An id that is not new belongs to the same bytes as before the restore. */
+    private void checkRestoredIds(NavigableMap<String, Node> before, String path) {
+        TreeStore.entries(group.store.view(), volume.id, 0).subMap(path, path + "~").forEach((key, entry) -> {
+            long id = entry.getPosix().getFileId();
+            Node node = model.keys.get(key);
+            Optional<Node> former =
+                    before.values().stream().filter(each -> each.id() == id).findAny();
+            if (id != 0 && former.isPresent()) {
+                assertThat(former.get().bytes()).as("the bytes of file %d", id).isEqualTo(node.bytes());
+            }
+            model.keys.put(key, node.withId(former.isPresent() || node.id() == id ? id : 0));
+        });
     }
 
     private boolean finishRestore(Result started) {
@@ -683,7 +723,7 @@ final class TreeSimulation {
         assertThat(apply(Command.newBuilder().setEmigrate(Emigrate.newBuilder().setSeal(true)))
                         .hasFailure())
                 .isFalse();
-        TreeStore target = new TreeStore();
+        TreeStore target = new TreeStore(ExtentPages.FAN_OUT, group.store.format());
         while (!target.store.view().hasImported()) {
             ExportRequest.Builder request = ExportRequest.newBuilder()
                     .setGroupId(ByteString.copyFrom(new byte[16]))

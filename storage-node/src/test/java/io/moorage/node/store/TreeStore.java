@@ -31,12 +31,12 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** A store of format 11 with a second replica that restarts, and the extent files that both would have. */
+/** A store with a second replica that restarts, and the extent files that both would have. */
 final class TreeStore {
 
     static final ByteString HOLDER = ByteString.copyFromUtf8("holder");
 
-    final MemoryKeyValueStore records = StoreFormatTest.emptyStore(StoreLimits.TREE_FORMAT);
+    final MemoryKeyValueStore records;
     final GroupStore store;
 
     /** Records that were written or deleted so far. */
@@ -51,7 +51,7 @@ final class TreeStore {
     /** Of all results so far. */
     long hash;
 
-    private final MemoryKeyValueStore restarted = StoreFormatTest.emptyStore(StoreLimits.TREE_FORMAT);
+    private final MemoryKeyValueStore restarted;
     private final List<ByteString> uploaded = new ArrayList<>();
     private final int pageFanOut;
     private GroupStore twin;
@@ -61,6 +61,12 @@ final class TreeStore {
     }
 
     TreeStore(int pageFanOut) {
+        this(pageFanOut, GroupStore.NEWEST_FORMAT);
+    }
+
+    TreeStore(int pageFanOut, int format) {
+        this.records = StoreFormatTest.emptyStore(format);
+        this.restarted = StoreFormatTest.emptyStore(format);
         this.pageFanOut = pageFanOut;
         this.twin = new GroupStore(restarted, pageFanOut);
         this.store = new GroupStore(
