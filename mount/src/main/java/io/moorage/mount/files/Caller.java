@@ -19,8 +19,10 @@ public interface Caller extends Waiter {
     /** The idempotency key of the call's only change. */
     ChangeId changeId();
 
-    /** Notes durably that the bytes of a write are in the spool. */
-    void markSpooled();
+    /** Notes for the next daemon that a step cannot be repeated: a write is in the spool, or a truncation has taken a failed write. */
+    void mark();
+
+    boolean isMarked();
 
     /** Stops counting the thread as a worker, because it waits for a lock that another call must release. */
     void leaveWorkers();

@@ -45,7 +45,11 @@ public final class FileChanges {
         openFiles.checkNotFenced(handle);
         Inode inode = handle.inode;
         long size = call.getTruncateTo();
-        if (mayBeRollback(handle, size)) {
+        if (openFiles.hasWriteFailed(handle)) {
+            caller.mark();
+            openFiles.setWriteFailed(handle, false);
+        }
+        if (mayBeRollback(handle, size, caller.isMarked())) {
             writeBack.drain(caller, inode.id());
             MountedFile file = inodes.ask(caller, inode);
             if (size == file.getSize()) {
@@ -62,8 +66,8 @@ public final class FileChanges {
     }
 
     /** A direct write also fails without a request, for a bad address or a fatal signal. */
-    private boolean mayBeRollback(HandleTable.Handle handle, long size) {
-        return openFiles.setWriteFailed(handle, false)
+    private boolean mayBeRollback(HandleTable.Handle handle, long size, boolean followsFailedWrite) {
+        return followsFailedWrite
                 ? handle.inode.kernelSize.mayBe(size)
                 : openFiles.isDirect(handle) && handle.inode.kernelSize.isLastKnown(size);
     }

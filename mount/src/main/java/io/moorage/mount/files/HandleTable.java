@@ -156,11 +156,14 @@ final class HandleTable {
         return (slots.get(handle.slot(), FLAGS) & DIRECT) != 0;
     }
 
-    /** Notes whether a direct write has failed since the last fsync or truncation. Returns the former value. */
-    synchronized boolean setWriteFailed(Handle handle, boolean failed) {
+    /** Whether a direct write has failed since the last fsync or truncation. */
+    synchronized boolean hasWriteFailed(Handle handle) {
+        return (slots.get(handle.slot(), FLAGS) & WRITE_FAILED) != 0;
+    }
+
+    synchronized void setWriteFailed(Handle handle, boolean failed) {
         long flags = slots.get(handle.slot(), FLAGS);
         slots.put(handle.slot(), FLAGS, failed ? flags | WRITE_FAILED : flags & ~WRITE_FAILED);
-        return (flags & WRITE_FAILED) != 0;
     }
 
     synchronized void checkNotFenced(Handle handle) {

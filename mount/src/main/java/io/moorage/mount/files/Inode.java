@@ -54,6 +54,8 @@ public final class Inode {
     private long shiftedVersion = -1;
     private int shift;
     private boolean shiftMayBeUnderWay;
+    /** Then all callers get the shifted time, because their replies may overtake that to a reader. */
+    private boolean hasRefusedPages;
 
     private boolean kernelMayCache = true;
     private long expiredAt;
@@ -124,6 +126,13 @@ public final class Inode {
         kernelSize.written(end);
     }
 
+    /** Notes that the kernel's pages may have bytes that the cluster has refused. */
+    synchronized void writesDropped() {
+        pagesVersion = -1;
+        shiftedVersion = -1;
+        hasRefusedPages = true;
+    }
+
     /** Notes a commit of this mount. */
     synchronized void committed(long previousVersion, long version) {
         ownVersion = ownVersion == previousVersion ? version : ownVersion;
@@ -138,7 +147,8 @@ public final class Inode {
         lastShown = stat();
         Stat shown = withUnsentWrites.apply(lastShown);
         boolean pagesMayBeOld = opens > 0 && pagesVersion != shown.version();
-        if (pagesMayBeOld && toReader) {
+        hasRefusedPages &= pagesMayBeOld;
+        if (pagesMayBeOld && (toReader || hasRefusedPages)) {
             if (shiftedVersion != shown.version()) {
                 shiftedVersion = shown.version();
                 shift = shift % SHIFTS + 1;
@@ -150,7 +160,7 @@ public final class Inode {
         }
         boolean cacheable = kernelSize.shown(shown.size()) && !pagesMayBeOld && askedAt > outdatedAt;
         kernelMayCache |= cacheable;
-        shiftMayBeUnderWay = toReader ? pagesMayBeOld : shiftMayBeUnderWay;
+        shiftMayBeUnderWay = toReader || hasRefusedPages ? pagesMayBeOld : shiftMayBeUnderWay;
         return new Shown(shown, cacheable);
     }
 
@@ -172,6 +182,11 @@ public final class Inode {
         }
     }
 
+    /** For a file whose attributes the former daemon has not let the kernel cache. */
+    synchronized void notCachedByKernel() {
+        kernelMayCache = false;
+    }
+
     synchronized boolean differsFromShown() {
         return !stat().equals(lastShown);
     }
@@ -184,7 +199,9 @@ public final class Inode {
     synchronized boolean keepPages() {
         boolean current = hasPages();
         pagesVersion = stat().version();
-        ownVersion = opens == 1 ? pagesVersion : ownVersion;
+        if (opens == 1) {
+            ownVersion = kernelSize.covers(stat().size()) ? pagesVersion : 0;
+        }
         shiftMayBeUnderWay &= current;
         return current;
     }

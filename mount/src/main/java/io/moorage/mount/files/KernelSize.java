@@ -6,7 +6,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Follows the size that the kernel has cached for a regular file, for {@link SizeProbes} and {@link FileChanges#truncate}. Thread-safe.
  *
- * <p>The kernel ignores a reply that an expiry or a write has overtaken. The size is then <i>in doubt</i>, until a later reply.
+ * <p>The kernel ignores a reply that an expiry, a write or another reply has overtaken. The size is then <i>in doubt</i>, until a later reply.
  */
 @NullMarked
 final class KernelSize {
@@ -18,6 +18,7 @@ final class KernelSize {
     /** The kernel's size is at least this, whatever it has ignored. */
     private long floor;
 
+    private long shownAt;
     private long resizedAt;
     private long overtakenAt;
     private long probedUntil;
@@ -26,6 +27,7 @@ final class KernelSize {
     KernelSize(MountClock clock) {
         this.clock = clock;
         resizedAt = clock.nanos() - Inode.OVERTAKING_NANOS;
+        shownAt = resizedAt;
         overtakenAt = resizedAt;
         probedUntil = resizedAt;
     }
@@ -37,10 +39,12 @@ final class KernelSize {
         boolean isResized = size != UNKNOWN && size != shownSize;
         if (isResized) {
             resizedAt = now;
+            overtakenAt = Math.max(overtakenAt, shownAt);
             probedUntil = isProbed ? now + SizeProbes.RETRY_NANOS : probedUntil;
         }
         inDoubt = (inDoubt || isResized) && now - overtakenAt < Inode.OVERTAKING_NANOS;
         size = shownSize;
+        shownAt = now;
         floor = Math.min(floor, size);
         lastReplyWasProbed &= isProbed;
         return !isProbed;
@@ -82,6 +86,11 @@ final class KernelSize {
 
     synchronized boolean isLastKnown(long candidate) {
         return candidate == size;
+    }
+
+    /** Whether the kernel's size is certainly not below another. */
+    synchronized boolean covers(long other) {
+        return other <= (inDoubt ? floor : Math.max(floor, size));
     }
 
     synchronized boolean mayBe(long candidate) {

@@ -21,9 +21,13 @@ final class SizeProbes {
     /** How long the kernel may take to repeat a call after ESTALE, unless the cluster is slow. */
     static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    /** The bit of {@link Value#RETRIED_FILES} that no file has. */
+    private static final long NO_FILE = Long.MIN_VALUE;
+
     private final MountContext mount;
     private final Inodes inodes;
     private final WriteBack writeBack;
+    private final long inheritedFiles;
     private final long inheritedUntil;
     private volatile long retryUntil;
 
@@ -31,25 +35,45 @@ final class SizeProbes {
         this.mount = mount;
         this.inodes = inodes;
         this.writeBack = writeBack;
-        retryUntil = mount.clock().nanos() + (mount.counters().get(Value.RETRY_EXPECTED) == 0 ? 0 : RETRY_NANOS);
+        inheritedFiles = mount.counters().get(Value.RETRIED_FILES);
+        retryUntil = mount.clock().nanos() + (inheritedFiles == 0 ? 0 : RETRY_NANOS);
         inheritedUntil = retryUntil;
     }
 
     /** Notes that the kernel is about to repeat a call, and will not do so again. */
     synchronized void expectRetry() {
         retryUntil = mount.clock().nanos() + RETRY_NANOS;
-        mount.counters().set(Value.RETRY_EXPECTED, 1);
+        mount.counters().set(Value.RETRIED_FILES, NO_FILE);
     }
 
-    synchronized void tick() {
-        if (mount.clock().nanos() > retryUntil) {
-            mount.counters().set(Value.RETRY_EXPECTED, 0);
+    private synchronized void noteRetried(Inode inode) {
+        mount.counters().set(Value.RETRIED_FILES, mount.counters().get(Value.RETRIED_FILES) | bitOf(inode));
+    }
+
+    private static long bitOf(Inode inode) {
+        return 1L << Long.remainderUnsigned(inode.id(), Long.SIZE - 1);
+    }
+
+    /** Must come before each reply with attributes, which the kernel may cache once the probes have ended. */
+    void willShow(Inode inode) {
+        continueInherited(inode);
+        synchronized (this) {
+            if (mount.clock().nanos() >= retryUntil) {
+                mount.counters().set(Value.RETRIED_FILES, 0);
+            }
         }
     }
 
-    /** Whether a call that arrives now may be the kernel's retry after an ESTALE of the former daemon. */
-    boolean mayBeInheritedRetry() {
-        return mount.clock().nanos() < inheritedUntil;
+    private void continueInherited(Inode inode) {
+        if (isInherited(inode)) {
+            inode.kernelSize.probeUntil(inheritedUntil);
+            inode.notCachedByKernel();
+        }
+    }
+
+    /** Whether the former daemon may have answered the lookup of a retry, so that the open of this file must not fail. */
+    boolean isInherited(Inode inode) {
+        return (inheritedFiles & bitOf(inode)) != 0 && mount.clock().nanos() < inheritedUntil;
     }
 
     /** Must come before the reply to a lookup. */
@@ -60,6 +84,7 @@ final class SizeProbes {
             }
             if (inode.stat().type() == Stat.REGULAR && !mount.isImmutable()) {
                 probe(inode, retryUntil);
+                noteRetried(inode);
             }
         }
         refresh(waiter, inode, arrivedAt);
@@ -77,6 +102,7 @@ final class SizeProbes {
 
     /** If a file is probed, makes sure that its attributes are from after the arrival of a request. Returns whether it is. */
     boolean refresh(Waiter waiter, Inode inode, long arrivedAt) {
+        continueInherited(inode);
         if (!inode.kernelSize.isProbed()) {
             return false;
         }

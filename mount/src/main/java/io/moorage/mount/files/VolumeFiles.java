@@ -74,7 +74,6 @@ public final class VolumeFiles implements Closeable {
             feed.tick();
         }
         writeBack.tick();
-        probes.tick();
         locks.tick();
         openFiles.all().forEach(handle -> handle.readAhead.clearIfIdle());
     }
@@ -107,6 +106,7 @@ public final class VolumeFiles implements Closeable {
 
     /** Returns the attributes of a file for the kernel, with its unsent writes. */
     public Inode.Shown show(Inode inode, boolean toReader) {
+        probes.willShow(inode);
         return inode.show(writeBack.effectOn(inode.id()), toReader);
     }
 
@@ -155,7 +155,7 @@ public final class VolumeFiles implements Closeable {
 
     /** Fails with ESTALE if the name by which the kernel found the file may belong to another one by now, or if the kernel has an outdated size. */
     public Opened open(Caller caller, long fileId, Access access) {
-        boolean isRetry = probes.mayBeInheritedRetry() && !inodes.get(fileId).hasName();
+        boolean isRetry = probes.isInherited(inodes.get(fileId)) && !inodes.get(fileId).hasName();
         if (access.writable()) {
             mount.lease().open(caller);
         }

@@ -152,7 +152,7 @@ final class WriteBack {
             throw new Errno(Errno.ENOSPC);
         }
         // This must precede the commit, which deletes the other record of the write.
-        caller.markSpooled();
+        caller.mark();
         handle.inode.written(end);
         startIfDue(file);
     }
@@ -327,6 +327,7 @@ final class WriteBack {
         }
         charge(file, -file.cost);
         files.remove(file.inode.id());
+        file.inode.writesDropped();
         inodes.expire(file.inode.id());
         inodes.unpin(file.inode);
         notifyAll();

@@ -93,7 +93,7 @@ final class FuseCalls {
     void begin(FuseRequest request, ByteBuffer message) {
         if (request.opcode() == Opcode.RELEASE) {
             files.release(request.longAt(0));
-        } else if (request.opcode() == Opcode.WRITE && !request.isSpooled() && request.intAt(16) > 0) {
+        } else if (request.opcode() == Opcode.WRITE && !request.isMarked() && request.intAt(16) > 0) {
             // fuse_write_in
             boolean ofMapping = (request.intAt(20) & WRITE_CACHE) != 0;
             boolean append = !ofMapping && (request.intAt(32) & O_APPEND) != 0;

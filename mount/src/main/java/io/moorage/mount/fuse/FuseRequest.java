@@ -191,12 +191,13 @@ final class FuseRequest implements Caller {
         return isFirst;
     }
 
-    boolean isSpooled() {
+    @Override
+    public boolean isMarked() {
         return entry.isSpooled();
     }
 
     @Override
-    public void markSpooled() {
+    public void mark() {
         entry.markSpooled();
     }
 

@@ -100,7 +100,7 @@ final class RequestLoop {
             }
         }
         for (FuseRequest request : stored) {
-            if (request.isWhole() || request.isSpooled()) {
+            if (request.isWhole() || request.isMarked()) {
                 attempt(request, () -> calls.begin(request, request.bytes()));
             } else {
                 fail(request, Errno.EIO);

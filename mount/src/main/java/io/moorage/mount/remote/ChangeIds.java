@@ -31,6 +31,8 @@ public final class ChangeIds {
     public synchronized ChangeId take() {
         int lane = busyLanes.nextClearBit(0);
         busyLanes.set(lane);
+        // The number before it is for the introduction.
+        counters.nextSequence();
         return new ChangeId(lane, counters.nextSequence(), false);
     }
 
@@ -43,6 +45,17 @@ public final class ChangeIds {
     /** Frees a lane. The key must be gone from the state directory first, because the lane's next change makes the group forget it. */
     public synchronized void release(ChangeId id) {
         busyLanes.clear(id.lane());
+    }
+
+    /**
+     * Returns the key of a harmless change that makes a lane known to the group, before the change of {@code id} is sent. The group cannot
+     * tell a client that it never saw from one that it has forgotten, so it refuses a repeated request of either, except under such a key.
+     */
+    RequestId toIntroduction(ChangeId id) {
+        return toRequestId(id).toBuilder()
+                .setSequence(id.sequence() - 1)
+                .clearAcknowledgedBelow()
+                .build();
     }
 
     public RequestId toRequestId(ChangeId id) {

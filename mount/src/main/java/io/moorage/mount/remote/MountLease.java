@@ -11,6 +11,8 @@ import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.OpenSessionCall;
 import io.moorage.protocol.v1.RenewSessionCall;
 import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -28,6 +30,10 @@ public final class MountLease {
     private static final int TTL_MS = 90_000;
     private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(10);
 
+    /** A group forgets its least recent clients. It is taken to remember a lane for this long after its introduction. */
+    private static final Duration LANE_MEMORY = Duration.ofMinutes(1);
+
+    private final Map<Integer, Long> introducedAt = new ConcurrentHashMap<>();
     private final MountClient client;
     private final MountClock clock;
     private final ChangeIds ids;
@@ -87,11 +93,12 @@ public final class MountLease {
         ChangeId id = ids.take();
         try {
             MountRequest.Builder request = MountRequest.newBuilder()
-                    .setRequest(ids.toRequestId(id))
+                    .setRequest(ids.toIntroduction(id))
                     .setOpenSession(OpenSessionCall.newBuilder().setTtlMs(TTL_MS));
             long askedAt = clock.nanos();
             long session = client.call(waiter, request).getInfo().getSession();
             confirmedAt = askedAt;
+            introducedAt.put(id.lane(), askedAt);
             counters.set(Value.SESSION, session);
             return session;
         } finally {
@@ -110,7 +117,17 @@ public final class MountLease {
             ChangeId id,
             MountRequest.Builder request,
             MountClient.@Nullable Payload payload) {
+        long now = clock.nanos();
+        Long since = introducedAt.get(id.lane());
+        if (!id.inherited() && (since == null || now - since > LANE_MEMORY.toNanos())) {
+            send(waiter, session, renewal().setRequest(ids.toIntroduction(id)), null);
+            introducedAt.put(id.lane(), now);
+        }
         return send(waiter, session, request.setRequest(ids.toRequestId(id)), payload);
+    }
+
+    private static MountRequest.Builder renewal() {
+        return MountRequest.newBuilder().setRenewSession(RenewSessionCall.getDefaultInstance());
     }
 
     /** Sends a change that a later daemon may repeat without harm. */
@@ -158,11 +175,7 @@ public final class MountLease {
     private void renew(Waiter waiter, long session) {
         try {
             long askedAt = clock.nanos();
-            send(
-                    waiter,
-                    session,
-                    MountRequest.newBuilder().setRenewSession(RenewSessionCall.getDefaultInstance()),
-                    null);
+            send(waiter, session, renewal(), null);
             confirmedAt = askedAt;
         } catch (Errno e) {
             // The client has reported the reason, and the next tick tries again.

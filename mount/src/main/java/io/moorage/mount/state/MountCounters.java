@@ -22,8 +22,8 @@ public final class MountCounters {
         KERNEL_MINOR,
         /** The kernel's id of the request that was read last. */
         LAST_REQUEST,
-        /** 1 while the kernel may be repeating a call after ESTALE. */
-        RETRY_EXPECTED
+        /** Not 0 while the kernel may be repeating a call after ESTALE. It has a bit for each file that was looked up since. */
+        RETRIED_FILES
     }
 
     private final ByteBuffer bytes;

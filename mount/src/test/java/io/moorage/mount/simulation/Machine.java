@@ -1,0 +1,238 @@
+package io.moorage.mount.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.moorage.mount.simulation.MountSimulation.Fault;
+import io.moorage.mount.budget.DaemonBudget;
+import io.moorage.mount.control.ApiAccess;
+import io.moorage.mount.control.MountFacts;
+import io.moorage.mount.control.MountSettings;
+import io.moorage.mount.files.MetadataCache;
+import io.moorage.mount.fuse.ServedMount;
+import io.moorage.mount.remote.MountClient;
+import io.moorage.mount.remote.MountClock;
+import io.moorage.mount.remote.Transport;
+import io.moorage.protocol.TreePaths;
+import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * A real daemon with one mount, and its clock, threads and network.
+ *
+ * <p>There is only one thread. A task that the daemon hands to another thread waits in a list, until the simulation chooses it or the daemon
+ * waits for it. While a call is on the network, other work runs on top of it. Work that could wait for a call below it would never end, so
+ * the machine itself then runs only {@linkplain #interject work that needs no such call}.
+ */
+final class Machine implements MountClock, Executor, Transport {
+    /** Ends the daemon, wherever it is. The daemon catches no error. */
+    private static final class Crash extends Error {
+        private static final long serialVersionUID = 1L;
+    }
+
+    /** @param submitter the daemon's class that has started it */
+    private record Task(String submitter, Runnable work) {}
+
+    private static final Set<String> NEEDED_BY_WAITERS = Set.of("WriteBack", "HandleReads");
+    private static final Set<String> NEVER_WAITING = Set.of("FeedFollower", "MountLease");
+    private static final int MAX_WAITS = 100_000;
+
+    final KernelModel kernel;
+    final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+    final List<String> warnings = new ArrayList<>();
+
+    /** Counts the leases that the machine has been too slow for. */
+    int lostLeases;
+
+    private final MountSimulation world;
+    private final Random random;
+    private final int number;
+    private final Path directory;
+    private final List<Task> tasks = new ArrayList<>();
+    private ServedMount mount;
+    private int depth;
+    private int waits;
+
+    Machine(MountSimulation world, int number, Path directory) {
+        this.world = world;
+        this.random = world.random;
+        this.number = number;
+        this.directory = directory;
+        kernel = new KernelModel(world, this);
+        startDaemon();
+        kernel.initialize();
+    }
+
+    private void startDaemon() {
+        tasks.clear();
+        kernel.disconnect();
+        MountSettings settings = new MountSettings(
+                "", Path.of("/mnt"), new ApiAccess("http://api", "", ""), "v", "", "", false, false, false, Map.of());
+        MountFacts facts = new MountFacts(Integer.toString(number + 1).repeat(32), "", TreePaths.ROOT_ID, 0, "");
+        ServedMount.Shared shared = new ServedMount.Shared(new DaemonBudget(this, this), new MetadataCache(), metrics);
+        try {
+            mount = new ServedMount(settings, facts, kernel, this, directory, shared, warnings::add, () -> {});
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        mount.start();
+    }
+
+    /** Whether some call of this machine is under way. */
+    boolean isBusy() {
+        return depth > 0 || kernel.isInCall();
+    }
+
+    /** Runs a part of the daemon, and starts the next daemon if it crashes. */
+    void enter(Runnable work) {
+        depth++;
+        try {
+            work.run();
+        } catch (Crash crash) {
+            restart();
+        } finally {
+            waits = --depth == 0 ? 0 : waits;
+        }
+    }
+
+    void restart() {
+        world.note(this + " restarts");
+        startDaemon();
+    }
+
+    @Override
+    public void execute(Runnable work) {
+        String submitter = StackWalker.getInstance()
+                .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
+                        .filter(name -> name.startsWith("io.moorage.mount.")
+                                && !name.contains(".simulation.")
+                                && !name.contains(".budget."))
+                        .findFirst())
+                .orElse("");
+        tasks.add(new Task(submitter.replaceAll(".*[.]|[$].*", ""), work));
+    }
+
+    private Optional<Runnable> take(Predicate<String> submitter) {
+        int[] fitting = IntStream.range(0, tasks.size())
+                .filter(i -> submitter.test(tasks.get(i).submitter))
+                .toArray();
+        return fitting.length == 0
+                ? Optional.empty()
+                : Optional.of(tasks.remove(fitting[random.nextInt(fitting.length)]).work);
+    }
+
+    /** Runs any one of the tasks that fit. Returns false if there is none. */
+    boolean runTask(Predicate<String> submitter) {
+        Optional<Runnable> task = take(submitter);
+        task.ifPresent(this::enter);
+        return task.isPresent();
+    }
+
+    /** Lets something overtake a call of this machine. */
+    void interject() {
+        switch (random.nextInt(3)) {
+            case 0 -> kernel.deliverRelease();
+            case 1 -> kernel.statAnyFile();
+            default -> {
+                tickMount();
+                runTask(NEVER_WAITING::contains);
+            }
+        }
+    }
+
+    void tickMount() {
+        mount.tick();
+    }
+
+    @Override
+    public long nanos() {
+        return world.advance(1000);
+    }
+
+    @Override
+    public Instant now() {
+        return Instant.ofEpochSecond(0, nanos());
+    }
+
+    @Override
+    public void await(Object monitor, long timeoutMs) {
+        assertThat(waits++).as("waits of one call, the last for %s", monitor).isLessThan(MAX_WAITS);
+        boolean sleeps = monitor.getClass() == Object.class;
+        take(submitter -> !sleeps && NEEDED_BY_WAITERS.contains(submitter))
+                .ifPresentOrElse(Runnable::run, () -> world.advance(TimeUnit.MILLISECONDS.toNanos(timeoutMs)));
+    }
+
+    @Override
+    public MountResponse send(Attempt attempt) throws Failure {
+        MountRequest request = attempt.request();
+        ByteString bytes = bytesOf(attempt.payload());
+        travel();
+        if (world.strikes(Fault.LOST_MESSAGES)) {
+            if (random.nextBoolean()) {
+                world.delay(() -> world.cluster.serve(request, bytes));
+            }
+            throw new Failure("the request is lost", Stage.SENT, 0, true);
+        }
+        if (!bytes.isEmpty() && request.getRequest().getAttempt() == 0 && world.strikes(Fault.REFUSALS)) {
+            world.note(this + ": a write is refused");
+            return MountResponse.newBuilder().setError(MountError.MOUNT_ERROR_QUOTA).build();
+        }
+        SimulatedCluster.Answer answer = world.cluster.serve(request, bytes);
+        assertThat(answer).as("the answer to %s", request).isNotNull();
+        travel();
+        if (world.strikes(Fault.LOST_MESSAGES)) {
+            throw new Failure("the answer is lost", Stage.SENT, 0, false);
+        }
+        if (answer.response().getError() == MountError.MOUNT_ERROR_UNSPECIFIED) {
+            ByteBuffer rest = answer.bytes().asReadOnlyByteBuffer();
+            try {
+                attempt.receiver().receive(answer.response(), target -> target.put(rest.get()));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        return answer.response();
+    }
+
+    private void travel() {
+        world.meanwhile();
+        if (depth == 1 && world.strikes(Fault.CRASHES)) {
+            throw new Crash();
+        }
+    }
+
+    private static ByteString bytesOf(MountClient.Payload payload) {
+        if (payload == null) {
+            return ByteString.EMPTY;
+        }
+        ByteBuffer buffer = ByteBuffer.allocate((int) payload.length());
+        payload.open().fill(buffer);
+        return ByteString.copyFrom(buffer.flip());
+    }
+
+    int number() {
+        return number;
+    }
+
+    @Override
+    public String toString() {
+        return "machine " + number;
+    }
+}

@@ -1,0 +1,125 @@
+package io.moorage.mount.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.moorage.node.store.GroupStore;
+import io.moorage.protocol.StoreLimits;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import net.bytebuddy.ByteBuddy;
+import net.bytebuddy.dynamic.ClassFileLocator;
+import net.bytebuddy.implementation.FixedValue;
+import net.bytebuddy.matcher.ElementMatchers;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code -Dsimulation.seed=N} begins at another seed, and {@code -Dsimulation.seconds=N} continues for a time. */
+class MountSimulationTest {
+    private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
+    private static final int SEEDS = Integer.getInteger("simulation.seeds", 60);
+    private static final int SECONDS = Integer.getInteger("simulation.seconds", 0);
+
+    private static final Map<String, Function<MountSimulation, Workload>> WORKLOADS = new TreeMap<>(Map.of(
+            "Log", WritingWorkloads.Log::new,
+            "Ranges", WritingWorkloads.Ranges::new,
+            "Scratch", WritingWorkloads.Scratch::new,
+            "Counter", WritingWorkloads.Counter::new,
+            "LockFile", NamingWorkloads.LockFile::new,
+            "ReplacedFile", NamingWorkloads.ReplacedFile::new,
+            "ReplacedLink", NamingWorkloads.ReplacedLink::new,
+            "RenamedFiles", NamingWorkloads.RenamedFiles::new));
+
+    private static long run(long seed, int format, Collection<Function<MountSimulation, Workload>> workloads) throws IOException {
+        try (MountSimulation simulation = new MountSimulation(seed, format, List.copyOf(workloads))) {
+            return simulation.run();
+        }
+    }
+
+    @Test
+    void mountsKeepTheirPromises() throws IOException {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+        long seed = FIRST_SEED;
+        for (; seed < FIRST_SEED + SEEDS || System.nanoTime() < end; seed++) {
+            run(seed, GroupStore.NEWEST_FORMAT, WORKLOADS.values());
+        }
+        System.out.println("the seeds " + FIRST_SEED + " to " + (seed - 1) + " have passed");
+    }
+
+    @Test
+    void aSeedRepeatsItsRun() throws IOException {
+        for (long seed = 1; seed <= 3; seed++) {
+            assertThat(run(seed, GroupStore.NEWEST_FORMAT, WORKLOADS.values()))
+                    .isEqualTo(run(seed, GroupStore.NEWEST_FORMAT, WORKLOADS.values()));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ReplacedFile, the versions that one reader gets",
+        "ReplacedLink, the target of the link",
+        "RenamedFiles, the inode of an open file after a rename",
+        "Ranges,       the stored digest of former bytes"
+    })
+    void findsTheFaultsOfStoreFormat11(String workload, String finding) throws IOException {
+        search(StoreLimits.TREE_FORMAT, workload, finding);
+    }
+
+    /** Runs the daemon with one method that always gives the same answer. */
+    @ParameterizedTest
+    @CsvSource({
+        "SizeProbes,      kernelHasSize, true,  Log,      what sendfile shows after an open",
+        "FileChanges,     mayBeRollback, false, Ranges,   the synced range",
+        "FileChanges,     mayBeRollback, false, Ranges,   which no call has filled with zeros",
+        "FileLocks$Owner, uses,          true,  Counter,  the cluster has the lock that a program holds",
+        "MountContext,    isReadOnly,    true,  LockFile, success of O_EXCL for a name that is gone"
+    })
+    void findsAFaultWhoseFixIsTakenOut(String type, String method, boolean answer, String workload, String finding) throws Exception {
+        String broken = "io.moorage.mount.files." + type;
+        ClassLoader parent = getClass().getClassLoader();
+        Class<?> original = parent.loadClass(broken);
+        assertThat(original.getDeclaredMethods()).extracting(Method::getName).contains(method);
+        byte[] brokenBytes = new ByteBuddy()
+                .redefine(original)
+                .method(ElementMatchers.named(method))
+                .intercept(FixedValue.value(answer))
+                .make()
+                .getBytes();
+        ClassLoader loader = new ClassLoader(parent) {
+            @Override
+            protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+                Class<?> loaded = name.startsWith("io.moorage.mount.") ? findLoadedClass(name) : parent.loadClass(name);
+                if (loaded != null) {
+                    return loaded;
+                }
+                byte[] bytes = name.equals(broken) ? brokenBytes : ClassFileLocator.ForClassLoader.read(parent.loadClass(name));
+                return defineClass(name, bytes, 0, bytes.length);
+            }
+        };
+        Method search = loader.loadClass(getClass().getName()).getDeclaredMethod("search", int.class, String.class, String.class);
+        search.setAccessible(true);
+        search.invoke(null, GroupStore.NEWEST_FORMAT, workload, finding);
+    }
+
+    private static void search(int format, String workload, String finding) throws IOException {
+        List<String> others = new ArrayList<>();
+        for (long seed = 1; seed <= 40; seed++) {
+            try {
+                run(seed, format, List.of(WORKLOADS.get(workload)));
+            } catch (AssertionError found) {
+                if (found.getCause().getMessage().contains(finding)) {
+                    return;
+                }
+                others.add(found.getCause().getMessage());
+            }
+        }
+        throw new AssertionError("no seed has found '" + finding + "', only " + others);
+    }
+}
