@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.ClusterRole;
@@ -16,6 +17,7 @@ import io.moorage.mount.state.MountCounters;
 import io.moorage.protocol.v1.CloseSessionCall;
 import io.moorage.protocol.v1.MountRequest;
 import java.io.IOException;
+import java.net.URL;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -26,6 +28,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -43,6 +46,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two mounts of one volume, through the kernel. {@code MountIT} adds other programs, and faults of the cluster. */
 @ExtendWith(S3Fixture.class)
@@ -72,7 +77,8 @@ class MountCommandTest {
         environment = Map.of("MOORAGE_API", S3Fixture.api().toString(), "MOORAGE_CREDENTIALS", credentials.toString());
         Map<String, String> oldKernel = new HashMap<>(environment);
         oldKernel.put("JAVA_TOOL_OPTIONS", "-Dmoorage.mount.withoutResend=true");
-        first = new MountProcess(directory.resolve("first"), environment, VOLUME);
+        first = new MountProcess(
+                directory.resolve("first"), environment, VOLUME, "--metrics-file=" + directory.resolve("first.prom"));
         second = new MountProcess(directory.resolve("second"), oldKernel, VOLUME);
         first.awaitMounted();
         second.awaitMounted();
@@ -85,6 +91,7 @@ class MountCommandTest {
             assertThat(one.stop()).as(one.messages()).isZero();
             assertThat(one.path()).isEmptyDirectory();
             assertThat(one.state().resolve("mounts")).isEmptyDirectory();
+            assertThat(directory.resolve("first.prom")).doesNotExist();
         }
     }
 
@@ -125,6 +132,36 @@ class MountCommandTest {
 
         Files.delete(first.resolve("log"));
         await().until(() -> Files.notExists(second.resolve("log")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sendfile", "exclusive", "direct", "locks", "idmapped"})
+    void callsThatDependOnTheCachesOfTheKernelFollowTheCluster(String check) throws Exception {
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/python3")), "needs /usr/bin/python3");
+        assertStatus(json("PATCH", URL, "{'quota':{'bytes':1073741824}}"), 200);
+        Process process = new ProcessBuilder(
+                        "/usr/bin/python3",
+                        "src/test/resources/mounts/kernel_calls.py",
+                        check,
+                        first.path() + "",
+                        second.path() + "")
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+        Files.deleteIfExists(first.resolve(check));
+    }
+
+    @Test
+    void aReaderOfAFileThatAPutReplacesGetsNoMixture() throws Exception {
+        byte[] bytes = new byte[10];
+        Files.write(first.resolve("model"), bytes);
+        try (FileChannel reader = FileChannel.open(second.resolve("model"))) {
+            Arrays.fill(bytes, (byte) 1);
+            assertThat(rest.files(VOLUME).put("model", bytes)).isEqualTo(200);
+            assertThat(Files.readAllBytes(second.resolve("model"))).isEqualTo(bytes);
+            assertThatIOException().isThrownBy(() -> read(reader)).withMessageContaining("Stale");
+        }
     }
 
     /** The file is longer than the ring of a read-ahead, and has enough extents to be in pages. */
@@ -249,6 +286,14 @@ class MountCommandTest {
         }
         assertThat(Files.readString(second.resolve("large"))).startsWith("fits");
         await().until(() -> first.messages().contains("were not stored"));
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(directory.resolve("first.prom"))
+                        .content()
+                        .containsPattern("moorage_mount_errors_total\\{errno=\"EDQUOT\",operation=\"fsync\".*} 1.0")
+                        .containsPattern("moorage_mount_lost_bytes_total.*} [1-9]")
+                        .containsPattern("moorage_mount_operation_seconds_count\\{operation=\"write\".*} [1-9]")
+                        .containsPattern("moorage_mount_lease_remaining_seconds.*} [1-9]")
+                        .containsPattern("moorage_mount_unsent_bytes.*} 0.0"));
     }
 
     @Test

@@ -155,7 +155,8 @@ public final class VolumeFiles implements Closeable {
 
     /** Fails with ESTALE if the name by which the kernel found the file may belong to another one by now, or if the kernel has an outdated size. */
     public Opened open(Caller caller, long fileId, Access access) {
-        boolean isRetry = probes.isInherited(inodes.get(fileId)) && !inodes.get(fileId).hasName();
+        boolean isRetry =
+                probes.isInherited(inodes.get(fileId)) && !inodes.get(fileId).hasName();
         if (access.writable()) {
             mount.lease().open(caller);
         }

@@ -60,7 +60,11 @@ abstract class FuseQueue implements FuseConnection {
             world.meanwhile();
             Request request = new Request(struct(40 + arguments.capacity()));
             lastId += 2;
-            request.bytes.putInt(request.bytes.capacity()).putInt(opcode).putLong(lastId).putLong(node);
+            request.bytes
+                    .putInt(request.bytes.capacity())
+                    .putInt(opcode)
+                    .putLong(lastId)
+                    .putLong(node);
             request.bytes.position(40).put(arguments.clear());
             pending.add(request);
             while (request.reply == null) {
@@ -83,7 +87,9 @@ abstract class FuseQueue implements FuseConnection {
             reader = null;
             machine.enter(parked);
         } else {
-            assertThat(machine.runTask("RequestLoop"::equals)).as("a thread works on the request").isTrue();
+            assertThat(machine.runTask("RequestLoop"::equals))
+                    .as("a thread works on the request")
+                    .isTrue();
         }
     }
 

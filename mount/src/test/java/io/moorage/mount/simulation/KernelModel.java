@@ -112,7 +112,10 @@ final class KernelModel extends FuseQueue {
             IntStream.range(0, pages.length).forEach(i -> node.pages.put(index + i, pages[i]));
             ByteBuffer bytes;
             try {
-                bytes = call(15, node.id, struct(40).putLong(handle).putLong(index * PAGE).putInt(count * PAGE));
+                bytes = call(
+                        15,
+                        node.id,
+                        struct(40).putLong(handle).putLong(index * PAGE).putInt(count * PAGE));
             } catch (Errno e) {
                 IntStream.range(0, pages.length).forEach(i -> node.pages.remove(index + i));
                 throw e;
@@ -172,7 +175,10 @@ final class KernelModel extends FuseQueue {
         /** fuse_do_setattr, which never ignores its reply */
         void truncate(long size) {
             long version = attrVersion;
-            ByteBuffer out = call(4, node.id, struct(88).putInt(8 | 64 | 512).putLong(8, handle).putLong(16, size));
+            ByteBuffer out = call(
+                    4,
+                    node.id,
+                    struct(88).putInt(8 | 64 | 512).putLong(8, handle).putLong(16, size));
             boolean isOvertaken = node.attrVersion > version;
             if (out.getLong(24) != node.size) {
                 node.pages.clear();
@@ -249,8 +255,13 @@ final class KernelModel extends FuseQueue {
                 if (e.number() != Errno.ENOENT || (flags & O_CREAT) == 0) {
                     throw e;
                 }
-                ByteBuffer out = call(35, directory.id, named(struct(16).putInt(flags).putInt(0100644), nameOf(path)));
-                return new File(enter(directory, nameOf(path), out, 0), out.slice(128, 16).order(out.order()), flags, process);
+                ByteBuffer out =
+                        call(35, directory.id, named(struct(16).putInt(flags).putInt(0100644), nameOf(path)));
+                return new File(
+                        enter(directory, nameOf(path), out, 0),
+                        out.slice(128, 16).order(out.order()),
+                        flags,
+                        process);
             }
             if ((flags & O_EXCL) != 0) {
                 throw new Errno(Errno.EEXIST);
@@ -274,7 +285,9 @@ final class KernelModel extends FuseQueue {
         return retrying(again -> {
             Node node = lookup(directoryOf(path, again), nameOf(path), again);
             if (node.target == null) {
-                node.target = StandardCharsets.UTF_8.decode(call(5, node.id, struct(0))).toString();
+                node.target = StandardCharsets.UTF_8
+                        .decode(call(5, node.id, struct(0)))
+                        .toString();
             }
             return node.target;
         });
@@ -362,7 +375,8 @@ final class KernelModel extends FuseQueue {
 
     private void getAttributes(Node node, File file) {
         long version = attrVersion;
-        ByteBuffer out = call(3, node.id, file == null ? struct(16) : struct(16).putInt(1).putLong(8, file.handle));
+        ByteBuffer out = call(
+                3, node.id, file == null ? struct(16) : struct(16).putInt(1).putLong(8, file.handle));
         change(node, out, 16, out.getLong(0), version);
     }
 

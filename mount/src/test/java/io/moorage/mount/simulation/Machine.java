@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.moorage.mount.simulation.MountSimulation.Fault;
 import io.moorage.mount.budget.DaemonBudget;
 import io.moorage.mount.control.ApiAccess;
 import io.moorage.mount.control.MountFacts;
@@ -14,6 +13,7 @@ import io.moorage.mount.fuse.ServedMount;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.Transport;
+import io.moorage.mount.simulation.MountSimulation.Fault;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
@@ -192,7 +192,9 @@ final class Machine implements MountClock, Executor, Transport {
         }
         if (!bytes.isEmpty() && request.getRequest().getAttempt() == 0 && world.strikes(Fault.REFUSALS)) {
             world.note(this + ": a write is refused");
-            return MountResponse.newBuilder().setError(MountError.MOUNT_ERROR_QUOTA).build();
+            return MountResponse.newBuilder()
+                    .setError(MountError.MOUNT_ERROR_QUOTA)
+                    .build();
         }
         SimulatedCluster.Answer answer = world.cluster.serve(request, bytes);
         assertThat(answer).as("the answer to %s", request).isNotNull();

@@ -88,12 +88,18 @@ final class MountSimulation implements AutoCloseable {
             workloads.forEach(Workload::check);
             workloads.forEach(Workload::checkSettled);
             assertThat(cluster.faults()).isEmpty();
-            machines.forEach(machine -> assertThat(machine.metrics.get("moorage.mount.unsent.bytes").gauge().value())
+            machines.forEach(machine -> assertThat(machine.metrics
+                            .get("moorage.mount.unsent.bytes")
+                            .gauge()
+                            .value())
                     .as("unsent bytes")
                     .isZero());
             return history;
         } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("seed " + seed + " with " + faults + ": " + e.toString().replaceAll("\\s+", " ") + "\n" + String.join("\n", trace), e);
+            throw new AssertionError(
+                    "seed " + seed + " with " + faults + ": " + e.toString().replaceAll("\\s+", " ") + "\n"
+                            + String.join("\n", trace),
+                    e);
         }
     }
 
@@ -188,11 +194,15 @@ final class MountSimulation implements AutoCloseable {
     }
 
     boolean strikes(Fault fault) {
-        return !isCalm && has(fault) && random.nextInt(switch (fault) {
-            case REFUSALS -> 6;
-            case CRASHES -> 100;
-            default -> 25;
-        }) == 0;
+        return !isCalm
+                && has(fault)
+                && random.nextInt(
+                                switch (fault) {
+                                    case REFUSALS -> 6;
+                                    case CRASHES -> 100;
+                                    default -> 25;
+                                })
+                        == 0;
     }
 
     void delay(Runnable request) {

@@ -37,7 +37,8 @@ class MountSimulationTest {
             "ReplacedLink", NamingWorkloads.ReplacedLink::new,
             "RenamedFiles", NamingWorkloads.RenamedFiles::new));
 
-    private static long run(long seed, int format, Collection<Function<MountSimulation, Workload>> workloads) throws IOException {
+    private static long run(long seed, int format, Collection<Function<MountSimulation, Workload>> workloads)
+            throws IOException {
         try (MountSimulation simulation = new MountSimulation(seed, format, List.copyOf(workloads))) {
             return simulation.run();
         }
@@ -81,7 +82,8 @@ class MountSimulationTest {
         "FileLocks$Owner, uses,          true,  Counter,  the cluster has the lock that a program holds",
         "MountContext,    isReadOnly,    true,  LockFile, success of O_EXCL for a name that is gone"
     })
-    void findsAFaultWhoseFixIsTakenOut(String type, String method, boolean answer, String workload, String finding) throws Exception {
+    void findsAFaultWhoseFixIsTakenOut(String type, String method, boolean answer, String workload, String finding)
+            throws Exception {
         String broken = "io.moorage.mount.files." + type;
         ClassLoader parent = getClass().getClassLoader();
         Class<?> original = parent.loadClass(broken);
@@ -99,11 +101,14 @@ class MountSimulationTest {
                 if (loaded != null) {
                     return loaded;
                 }
-                byte[] bytes = name.equals(broken) ? brokenBytes : ClassFileLocator.ForClassLoader.read(parent.loadClass(name));
+                byte[] bytes = name.equals(broken)
+                        ? brokenBytes
+                        : ClassFileLocator.ForClassLoader.read(parent.loadClass(name));
                 return defineClass(name, bytes, 0, bytes.length);
             }
         };
-        Method search = loader.loadClass(getClass().getName()).getDeclaredMethod("search", int.class, String.class, String.class);
+        Method search = loader.loadClass(getClass().getName())
+                .getDeclaredMethod("search", int.class, String.class, String.class);
         search.setAccessible(true);
         search.invoke(null, GroupStore.NEWEST_FORMAT, workload, finding);
     }

@@ -57,7 +57,9 @@ final class NamingWorkloads {
                     }
                     if (events++ == start && callsUnderWay == 0) {
                         assertThat(errno == 0)
-                                .as("success of %s for a name that %s", creates ? "O_EXCL" : "unlink", existed ? "exists" : "is gone")
+                                .as(
+                                        "success of %s for a name that %s",
+                                        creates ? "O_EXCL" : "unlink", existed ? "exists" : "is gone")
                                 .isEqualTo(creates != existed);
                     }
                     close();
@@ -80,7 +82,8 @@ final class NamingWorkloads {
         }
 
         private void put(String key, long version) {
-            cluster.put(key, bytesOf(LongStream.range(0, NUMBERS).map(i -> version).toArray()));
+            cluster.put(
+                    key, bytesOf(LongStream.range(0, NUMBERS).map(i -> version).toArray()));
             versions.add(version);
         }
 
@@ -114,7 +117,8 @@ final class NamingWorkloads {
                             open("models/current", O_RDONLY);
                         }
                         long offset = (long) seen.size() * Long.BYTES;
-                        seen.addAll(numbersIn(random.nextBoolean() ? file.read(offset, 32) : file.sendfile(offset, 32)));
+                        seen.addAll(
+                                numbersIn(random.nextBoolean() ? file.read(offset, 32) : file.sendfile(offset, 32)));
                     } catch (Errno e) {
                         if (e.number() != Errno.ESTALE || versions.size() == versionsAtOpen) {
                             throw e;
@@ -122,7 +126,9 @@ final class NamingWorkloads {
                         close();
                         return;
                     }
-                    assertThat(new TreeSet<>(seen)).as("the versions that one reader gets").hasSize(1);
+                    assertThat(new TreeSet<>(seen))
+                            .as("the versions that one reader gets")
+                            .hasSize(1);
                     assertThat(versions.subList(versionsAtOpen - 1, versions.size()))
                             .as("the versions since the open")
                             .contains(seen.get(0));
@@ -151,7 +157,8 @@ final class NamingWorkloads {
         }
 
         private void point(int release) {
-            cluster.put("releases/current", ByteString.copyFromUtf8("release-" + release), PosixMetadata.SYMLINK, "true");
+            cluster.put(
+                    "releases/current", ByteString.copyFromUtf8("release-" + release), PosixMetadata.SYMLINK, "true");
         }
 
         @Override
@@ -175,7 +182,10 @@ final class NamingWorkloads {
                     try {
                         String target = machine.kernel.readLink("releases/current");
                         if (start - changedAt > TimeUnit.MILLISECONDS.toNanos(1500)) {
-                            assertThat(target).as("the target of the link").isEqualTo(cluster.content("releases/current").toStringUtf8());
+                            assertThat(target)
+                                    .as("the target of the link")
+                                    .isEqualTo(
+                                            cluster.content("releases/current").toStringUtf8());
                         }
                     } catch (Errno e) {
                         if (e.number() != Errno.ESTALE || changedAt < start) {
@@ -230,10 +240,15 @@ final class NamingWorkloads {
                 {
                     checks.add(() -> {
                         if (isLocked && !hasLostLease()) {
-                            assertThat(cluster.entry(names.get(slot)).orElseThrow().getPosix().getFileId())
+                            assertThat(cluster.entry(names.get(slot))
+                                            .orElseThrow()
+                                            .getPosix()
+                                            .getFileId())
                                     .as("the inode of an open file after a rename")
                                     .isEqualTo(file.inode());
-                            assertThat(cluster.isLocked(names.get(slot), 0, true)).as("its lock").isTrue();
+                            assertThat(cluster.isLocked(names.get(slot), 0, true))
+                                    .as("its lock")
+                                    .isTrue();
                         }
                     });
                 }
@@ -248,7 +263,9 @@ final class NamingWorkloads {
                             opensUnderWay--;
                         }
                     }
-                    assertThat(numbersIn(file.read(0, 100))).as("the file that the name had").containsExactly((long) slot);
+                    assertThat(numbersIn(file.read(0, 100)))
+                            .as("the file that the name had")
+                            .containsExactly((long) slot);
                     if (random.nextInt(8) == 0) {
                         close();
                     } else if (!isLocked) {

@@ -115,7 +115,8 @@ final class SimulatedCluster implements AutoCloseable {
             try {
                 ChangesPage page = view.changes(
                         volume,
-                        new ChangesPage.Query(Long.parseLong(parts[0]), Integer.parseInt(parts[1]), false, "", 1000, true));
+                        new ChangesPage.Query(
+                                Long.parseLong(parts[0]), Integer.parseInt(parts[1]), false, "", 1000, true));
                 page.changes().forEach(change -> VolumeMounts.addInvalidations(change, found));
                 found.setPosition(page.nextVersion() + " " + page.nextOrdinal());
             } catch (Refusal compacted) {
@@ -141,7 +142,8 @@ final class SimulatedCluster implements AutoCloseable {
 
     ByteString content(String key) {
         try (StoreView view = store.view()) {
-            return bytesOf(view, view.locate(volume, view.stat(volume, key, 0, false).orElseThrow()));
+            return bytesOf(
+                    view, view.locate(volume, view.stat(volume, key, 0, false).orElseThrow()));
         }
     }
 
@@ -188,7 +190,8 @@ final class SimulatedCluster implements AutoCloseable {
     void restore(long version, String path, boolean inSteps) {
         if (!inSteps) {
             succeed(Command.newBuilder()
-                    .setRestoreState(RestoreState.newBuilder().setVersion(version).setPath(path)));
+                    .setRestoreState(
+                            RestoreState.newBuilder().setVersion(version).setPath(path)));
             return;
         }
         Command.Builder start = Command.newBuilder();

@@ -13,7 +13,6 @@ import com.google.protobuf.ByteString;
 import io.moorage.mount.linux.Errno;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -68,7 +67,8 @@ final class WritingWorkloads {
                     boolean splices = random.nextBoolean();
                     List<Long> seen = numbersIn(splices ? file.sendfile(0, 1 << 20) : file.read(0, 1 << 20));
                     close();
-                    assertThat(seen.subList(0, Math.min(seen.size(), before.size())).toString())
+                    assertThat(seen.subList(0, Math.min(seen.size(), before.size()))
+                                    .toString())
                             .as("what %s shows after an open", splices ? "sendfile" : "read")
                             .isEqualTo(before.toString());
                 }
@@ -85,7 +85,8 @@ final class WritingWorkloads {
             List<Long> records = numbersIn(cluster.content("log"));
             assertThat(records).as("appended records").doesNotHaveDuplicates().doesNotContain(0L);
             assertThat(Sets.difference(new TreeSet<>(acknowledged), new TreeSet<>(records)))
-.as("closed records that are lost").isEmpty();
+                    .as("closed records that are lost")
+                    .isEmpty();
         }
     }
 
@@ -141,15 +142,20 @@ final class WritingWorkloads {
         void check() {
             List<Long> stored = numbersIn(cluster.content("ranges"));
             acknowledged.forEach((index, number) -> {
-                if (2 * index + 1 >= stored.size() || Math.min(stored.get(2 * index), stored.get(2 * index + 1)) < number) {
+                if (2 * index + 1 >= stored.size()
+                        || Math.min(stored.get(2 * index), stored.get(2 * index + 1)) < number) {
                     throw new AssertionError("the synced range " + index + " has lost " + number + ": " + stored);
                 }
             });
             if ((long) stored.size() * Long.BYTES > allocated) {
-                assertThat(stored.get(stored.size() - 1)).as("the end of the file, which no call has filled with zeros").isNotZero();
+                assertThat(stored.get(stored.size() - 1))
+                        .as("the end of the file, which no call has filled with zeros")
+                        .isNotZero();
             }
             if (!stored.isEmpty()) {
-                assertThat(cluster.entry("ranges").orElseThrow().getMetadataList()).as("the stored digest of former bytes").isEmpty();
+                assertThat(cluster.entry("ranges").orElseThrow().getMetadataList())
+                        .as("the stored digest of former bytes")
+                        .isEmpty();
             }
         }
     }
@@ -179,10 +185,14 @@ final class WritingWorkloads {
                         file.fsync();
                         truncate(random.nextInt(100));
                     } else if (choice < 9 && flags == O_RDWR && !hasLostWrites()) {
-                        assertThat(file.read(0, 200).toByteArray()).as("what the only writer reads").isEqualTo(model);
+                        assertThat(file.read(0, 200).toByteArray())
+                                .as("what the only writer reads")
+                                .isEqualTo(model);
                     } else {
                         file.fsync();
-                        assertThat(cluster.content(path).toByteArray()).as("the synced file").isEqualTo(model);
+                        assertThat(cluster.content(path).toByteArray())
+                                .as("the synced file")
+                                .isEqualTo(model);
                     }
                 }
 
@@ -202,7 +212,9 @@ final class WritingWorkloads {
                         // A new daemon does not know that no other mount has written.
                         if (!world.has(MountSimulation.Fault.CRASHES)) {
                             truncate(0);
-                            assertThat(cluster.content(path)).as("the file after ftruncate").isEmpty();
+                            assertThat(cluster.content(path))
+                                    .as("the file after ftruncate")
+                                    .isEmpty();
                         }
                         throw e;
                     }
@@ -307,7 +319,9 @@ final class WritingWorkloads {
 
         @Override
         void check() {
-            assertThat(stored()).as("the counter, which a late write would set back").isGreaterThanOrEqualTo(acknowledged);
+            assertThat(stored())
+                    .as("the counter, which a late write would set back")
+                    .isGreaterThanOrEqualTo(acknowledged);
             acknowledged = stored();
             for (int offset = 0; offset <= SIDE_BYTES; offset++) {
                 long holders = holdersOf(offset);
@@ -325,7 +339,8 @@ final class WritingWorkloads {
         /** After a crash the ranges of a closed file may stay until its successor is closed. */
         @Override
         void checkSettled() {
-            boolean isExact = !world.has(MountSimulation.Fault.CRASHES) && !world.has(MountSimulation.Fault.LOST_LEASES);
+            boolean isExact =
+                    !world.has(MountSimulation.Fault.CRASHES) && !world.has(MountSimulation.Fault.LOST_LEASES);
             if (isExact || all.stream().allMatch(program -> program.file == null)) {
                 for (int offset = 0; offset <= (usesFlock ? 0 : SIDE_BYTES); offset++) {
                     assertThat(cluster.isLocked("counter", offset, usesFlock))

@@ -152,7 +152,8 @@ class FileTreeTest {
     void storedTimesAndDigestsGoWithWhatTheyDescribe(String change, String kept) {
         Command.Builder put = SingleVolume.put("f", "bytes");
         Stream.of("Mtime", "colour", "md5chksum", "s3cmd-attrs")
-                .forEach(name -> put.getPutBuilder().addMetadataBuilder().setName(name).setValue("1"));
+                .forEach(name ->
+                        put.getPutBuilder().addMetadataBuilder().setName(name).setValue("1"));
         group.apply(volume, put);
         long file = FileIndex.idOf(entry("f"));
         Command.Builder append = Command.newBuilder();
@@ -163,7 +164,9 @@ class FileTreeTest {
             case "utimens" -> change(file, PosixChange.newBuilder().setModifiedNow(true));
             default -> change(file, PosixChange.newBuilder().setPermissions(0600));
         }
-        assertThat(entry("f").getMetadataList()).extracting(MetadataItem::getName).containsExactly(kept.split(" "));
+        assertThat(entry("f").getMetadataList())
+                .extracting(MetadataItem::getName)
+                .containsExactly(kept.split(" "));
         assertThat(FileIndex.idOf(entry("f"))).isEqualTo(file);
     }
 
@@ -171,13 +174,16 @@ class FileTreeTest {
     void growingAndConditionalWritesCutNothingOff() {
         group.apply(volume, SingleVolume.put("f", "bytes"));
         Entry before = entry("f");
-        WriteCall call = WriteCall.newBuilder().setFileId(FileIndex.idOf(before)).build();
+        WriteCall call =
+                WriteCall.newBuilder().setFileId(FileIndex.idOf(before)).build();
         assertThat(write(call.toBuilder().setGrowTo(2)).getFile().getSize()).isEqualTo(5);
         assertThat(write(call.toBuilder().setGrowTo(9)).getFile().getSize()).isEqualTo(9);
         assertThat(write(call.toBuilder().setGrowTo(-1)).getError()).isEqualTo(MountError.MOUNT_ERROR_TOO_LARGE);
-        assertThat(write(call.toBuilder().setTruncateTo(0).setRequiredVersion(before.getVersion())).getError())
+        assertThat(write(call.toBuilder().setTruncateTo(0).setRequiredVersion(before.getVersion()))
+                        .getError())
                 .isEqualTo(MountError.MOUNT_ERROR_STALE);
-        assertThat(group.content(group.store.view(), volume, entry("f")).toStringUtf8()).isEqualTo("bytes\0\0\0\0");
+        assertThat(group.content(group.store.view(), volume, entry("f")).toStringUtf8())
+                .isEqualTo("bytes\0\0\0\0");
     }
 
     @ParameterizedTest
@@ -196,10 +202,14 @@ class FileTreeTest {
             Result step = group.apply(volume, SingleVolume.startRestore(volume, state, "", "undo"));
             while (step.getVolume().getRestore().getPhase() != RestoreProgress.Phase.PHASE_DONE) {
                 step = group.apply(volume, SingleVolume.continueRestore(volume, 1));
-                assertThat(group.store.view().checkReferences(volume).getFaultsList()).isEmpty();
+                assertThat(group.store.view().checkReferences(volume).getFaultsList())
+                        .isEmpty();
             }
         } else {
-            group.apply(volume, Command.newBuilder().setRestoreState(RestoreState.newBuilder().setVersion(state)));
+            group.apply(
+                    volume,
+                    Command.newBuilder()
+                            .setRestoreState(RestoreState.newBuilder().setVersion(state)));
         }
         assertThat(keys).map(key -> FileIndex.idOf(entry(key))).isEqualTo(ids);
         assertThat(FileIndex.idOf(entry("z"))).isGreaterThan(changed);

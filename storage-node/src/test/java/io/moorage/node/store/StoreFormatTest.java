@@ -25,7 +25,6 @@ import io.moorage.protocol.v1.VolumeSpec;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -75,7 +74,8 @@ class StoreFormatTest {
     @CsvSource({"11, 171674308357749782", "12, 6213172658057832174"})
     void mountableVolumesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 8; seed++) {
-            TreeSimulation simulation = new TreeSimulation(seed, true, seed % 2 == 0 ? 2 : ExtentPages.FAN_OUT, storeFormat);
+            TreeSimulation simulation =
+                    new TreeSimulation(seed, true, seed % 2 == 0 ? 2 : ExtentPages.FAN_OUT, storeFormat);
             for (int step = 0; step < 200; step++) {
                 simulation.step();
             }

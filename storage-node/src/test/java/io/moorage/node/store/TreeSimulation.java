@@ -563,16 +563,21 @@ final class TreeSimulation {
 
     /** An id that is not new belongs to the same bytes as before the restore. */
     private void checkRestoredIds(NavigableMap<String, Node> before, String path) {
-        TreeStore.entries(group.store.view(), volume.id, 0).subMap(path, path + "~").forEach((key, entry) -> {
-            long id = entry.getPosix().getFileId();
-            Node node = model.keys.get(key);
-            Optional<Node> former =
-                    before.values().stream().filter(each -> each.id() == id).findAny();
-            if (id != 0 && former.isPresent()) {
-                assertThat(former.get().bytes()).as("the bytes of file %d", id).isEqualTo(node.bytes());
-            }
-            model.keys.put(key, node.withId(former.isPresent() || node.id() == id ? id : 0));
-        });
+        TreeStore.entries(group.store.view(), volume.id, 0)
+                .subMap(path, path + "~")
+                .forEach((key, entry) -> {
+                    long id = entry.getPosix().getFileId();
+                    Node node = model.keys.get(key);
+                    Optional<Node> former = before.values().stream()
+                            .filter(each -> each.id() == id)
+                            .findAny();
+                    if (id != 0 && former.isPresent()) {
+                        assertThat(former.get().bytes())
+                                .as("the bytes of file %d", id)
+                                .isEqualTo(node.bytes());
+                    }
+                    model.keys.put(key, node.withId(former.isPresent() || node.id() == id ? id : 0));
+                });
     }
 
     private boolean finishRestore(Result started) {

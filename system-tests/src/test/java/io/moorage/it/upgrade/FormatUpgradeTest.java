@@ -109,6 +109,15 @@ class FormatUpgradeTest {
         }
     }
 
+    @Test
+    void treeOfFormat11IsRaisedAndRestored() throws Exception {
+        FormerRelease.unpack(FormerTree.RESOURCE, directory);
+        try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of())) {
+            awaitNewestFormat(cluster, 1);
+            new FormerTree(cluster).checkAndRestore();
+        }
+    }
+
     private static void enableVersioning(FormerRelease cluster) {
         VolumeRef volume = TestControlPlane.reference(
                 TestControlPlane.findVolume(cluster.client(), "v").orElseThrow());
