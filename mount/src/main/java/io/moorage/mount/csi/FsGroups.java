@@ -90,7 +90,8 @@ final class FsGroups {
         } catch (ExecutionException e) {
             changes.remove(target, change);
             throw new IOException(
-                    "cannot give the files to fsGroup " + change.group + ": " + Reasons.of(requireNonNull(e.getCause())),
+                    "cannot give the files to fsGroup " + change.group + ": "
+                            + Reasons.of(requireNonNull(e.getCause())),
                     e);
         } catch (TimeoutException | CancellationException | InterruptedException e) {
             if (e instanceof InterruptedException) {

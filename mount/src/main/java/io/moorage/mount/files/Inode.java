@@ -160,7 +160,7 @@ public final class Inode {
         }
         boolean cacheable = kernelSize.shown(shown.size()) && !pagesMayBeOld && askedAt > outdatedAt;
         kernelMayCache |= cacheable;
-        shiftMayBeUnderWay = toReader || hasRefusedPages ? pagesMayBeOld : shiftMayBeUnderWay;
+        shiftMayBeUnderWay = (toReader || hasRefusedPages) ? pagesMayBeOld : shiftMayBeUnderWay;
         return new Shown(shown, cacheable);
     }
 
