@@ -43,11 +43,11 @@ final class SizeProbes {
     /** Notes that the kernel is about to repeat a call, and will not do so again. */
     synchronized void expectRetry() {
         retryUntil = mount.clock().nanos() + RETRY_NANOS;
-        mount.counters().set(Value.RETRIED_FILES, NO_FILE);
+        noteRetried(NO_FILE);
     }
 
-    private synchronized void noteRetried(Inode inode) {
-        mount.counters().set(Value.RETRIED_FILES, mount.counters().get(Value.RETRIED_FILES) | bitOf(inode));
+    private synchronized void noteRetried(long bit) {
+        mount.counters().set(Value.RETRIED_FILES, mount.counters().get(Value.RETRIED_FILES) | bit);
     }
 
     private static long bitOf(Inode inode) {
@@ -57,10 +57,10 @@ final class SizeProbes {
     /** Must come before each reply with attributes, which the kernel may cache once the probes have ended. */
     void willShow(Inode inode) {
         continueInherited(inode);
+        long ended = inode.stat().type() == Stat.REGULAR && !inode.kernelSize.isProbed() ? bitOf(inode) : 0;
         synchronized (this) {
-            if (mount.clock().nanos() >= retryUntil) {
-                mount.counters().set(Value.RETRIED_FILES, 0);
-            }
+            long retried = mount.counters().get(Value.RETRIED_FILES);
+            mount.counters().set(Value.RETRIED_FILES, mount.clock().nanos() < retryUntil ? retried & ~ended : 0);
         }
     }
 
@@ -84,7 +84,7 @@ final class SizeProbes {
             }
             if (inode.stat().type() == Stat.REGULAR && !mount.isImmutable()) {
                 probe(inode, retryUntil);
-                noteRetried(inode);
+                noteRetried(bitOf(inode));
             }
         }
         refresh(waiter, inode, arrivedAt);

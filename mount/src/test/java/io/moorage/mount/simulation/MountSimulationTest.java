@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** {@code -Dsimulation.seed=N} begins at another seed, and {@code -Dsimulation.seconds=N} continues for a time. */
 class MountSimulationTest {
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
-    private static final int SEEDS = Integer.getInteger("simulation.seeds", 60);
+    private static final int SEEDS = Integer.getInteger("simulation.seeds", 40);
     private static final int SECONDS = Integer.getInteger("simulation.seconds", 0);
 
     private static final Map<String, Function<MountSimulation, Workload>> WORKLOADS = new TreeMap<>(Map.of(

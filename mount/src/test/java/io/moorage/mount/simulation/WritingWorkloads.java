@@ -98,6 +98,7 @@ final class WritingWorkloads {
         private final Map<Integer, Long> acknowledged = new TreeMap<>();
 
         private long last;
+        private final boolean allocates = random.nextBoolean();
         private long allocated;
 
         Ranges(MountSimulation world) {
@@ -122,7 +123,7 @@ final class WritingWorkloads {
                     } else if (choice < 18) {
                         file.fsync();
                         acknowledged.putAll(written);
-                    } else if (choice < 19) {
+                    } else if (choice < 19 && allocates) {
                         long size = RANGE_BYTES * (last + random.nextInt(4) + 1);
                         allocated = Math.max(allocated, size);
                         file.allocate(size);
