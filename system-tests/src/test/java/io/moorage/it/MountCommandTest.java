@@ -152,11 +152,12 @@ class MountCommandTest {
         Files.deleteIfExists(first.resolve(check));
     }
 
+    /** The reader may also write, so its open does not fetch the former bytes. */
     @Test
     void aReaderOfAFileThatAPutReplacesGetsNoMixture() throws Exception {
         byte[] bytes = new byte[10];
         Files.write(first.resolve("model"), bytes);
-        try (FileChannel reader = FileChannel.open(second.resolve("model"))) {
+        try (FileChannel reader = FileChannel.open(second.resolve("model"), READ, WRITE)) {
             Arrays.fill(bytes, (byte) 1);
             assertThat(rest.files(VOLUME).put("model", bytes)).isEqualTo(200);
             assertThat(Files.readAllBytes(second.resolve("model"))).isEqualTo(bytes);

@@ -2,6 +2,7 @@ package io.moorage.mount.files;
 
 import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.remote.Waiter;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /** A system call on the mount. It stays the same call if the kernel sends it again to the next daemon. */
@@ -16,8 +17,8 @@ public interface Caller extends Waiter {
     /** Whether the calling process has got a signal. Only the wait for a lock ends at once for that. */
     boolean isSignalled();
 
-    /** The idempotency key of the call's only change. */
-    ChangeId changeId();
+    /** Returns the idempotency key of the call's only change. Unless an earlier daemon has stored one, it takes and stores a new one. */
+    ChangeId changeId(Supplier<ChangeId> newId);
 
     /** Notes for the next daemon that a step cannot be repeated: a write is in the spool, or a truncation has taken a failed write. */
     void mark();

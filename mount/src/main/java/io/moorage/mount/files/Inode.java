@@ -85,6 +85,8 @@ public final class Inode {
         this.id = id;
         this.clock = clock;
         this.kernelSize = new KernelSize(clock);
+        // The kernel may still have a shifted time of the former daemon.
+        this.shift = Math.floorMod(clock.nanos(), SHIFTS);
         this.expiredAt = clock.nanos() - OVERTAKING_NANOS;
     }
 

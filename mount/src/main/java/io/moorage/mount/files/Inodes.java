@@ -1,6 +1,7 @@
 package io.moorage.mount.files;
 
 import io.moorage.mount.linux.Errno;
+import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.mount.state.KeyTable;
@@ -105,8 +106,9 @@ final class Inodes implements Closeable {
     /** Sends the change of a system call, and takes in the answer. */
     MountResponse change(Caller caller, MountRequest.Builder request, MountClient.@Nullable Payload payload) {
         long session = mount.lease().open(caller);
+        ChangeId id = caller.changeId(() -> mount.lease().takeId(caller, session));
         long askedAt = mount.clock().nanos();
-        MountResponse response = mount.lease().change(caller, session, caller.changeId(), request, payload);
+        MountResponse response = mount.lease().change(caller, session, id, request, payload);
         observeChange(response, askedAt);
         return response;
     }

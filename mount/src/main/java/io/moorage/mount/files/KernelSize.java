@@ -55,6 +55,7 @@ final class KernelSize {
         size = newSize;
         floor = newSize;
         inDoubt = false;
+        resizedAt = clock.nanos() - Inode.OVERTAKING_NANOS;
     }
 
     /** Notes that the kernel will ignore the replies that are under way. */

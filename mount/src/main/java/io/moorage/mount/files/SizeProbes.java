@@ -27,7 +27,7 @@ final class SizeProbes {
     private final MountContext mount;
     private final Inodes inodes;
     private final WriteBack writeBack;
-    private final long inheritedFiles;
+    private volatile long inheritedFiles;
     private final long inheritedUntil;
     private volatile long retryUntil;
 
@@ -62,6 +62,12 @@ final class SizeProbes {
             long retried = mount.counters().get(Value.RETRIED_FILES);
             mount.counters().set(Value.RETRIED_FILES, mount.clock().nanos() < retryUntil ? retried & ~ended : 0);
         }
+    }
+
+    /** Notes that an open has succeeded, which ends its retry. */
+    synchronized void opened(Inode inode) {
+        inheritedFiles &= ~bitOf(inode);
+        mount.counters().set(Value.RETRIED_FILES, mount.counters().get(Value.RETRIED_FILES) & ~bitOf(inode));
     }
 
     private void continueInherited(Inode inode) {

@@ -175,6 +175,7 @@ public final class VolumeFiles implements Closeable {
             release(handle.number);
             throw e;
         }
+        probes.opened(inode);
         if (inode.differsFromShown()) {
             inode.expireInKernel(mount.expireAttributes());
         }

@@ -280,13 +280,14 @@ final class WriteBack {
         synchronized (this) {
             batch = file.batches.getFirst();
             batch.seal();
-            id = file.inherited == null ? mount.ids().take() : file.inherited;
+            id = file.inherited;
             file.inherited = null;
         }
         try {
             batch.verify();
             long session =
                     batch.session() != 0 ? batch.session() : mount.lease().open(mount.background());
+            id = id != null ? id : mount.lease().takeId(mount.background(), session);
             batch.bind(session, id);
             long askedAt = mount.clock().nanos();
             MountRequest.Builder request = MountRequest.newBuilder().setWrite(batch.toCall());
@@ -300,7 +301,9 @@ final class WriteBack {
             LOG.error("Cannot send a batch of {}", spool, e);
             drop(file, new Errno(Errno.EIO, Reasons.of(e)));
         }
-        mount.ids().release(id);
+        if (id != null) {
+            mount.ids().release(id);
+        }
     }
 
     private synchronized void finish(DirtyFile file, SpooledBatch batch) {

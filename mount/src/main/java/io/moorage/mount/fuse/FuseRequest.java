@@ -12,6 +12,7 @@ import io.moorage.mount.remote.MountClock;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -207,8 +208,8 @@ final class FuseRequest implements Caller {
     }
 
     @Override
-    public ChangeId changeId() {
-        return entry.changeId();
+    public ChangeId changeId(Supplier<ChangeId> newId) {
+        return entry.changeId(newId);
     }
 
     void signal() {

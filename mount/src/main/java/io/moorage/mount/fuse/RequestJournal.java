@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -51,9 +52,9 @@ final class RequestJournal {
             return inherited;
         }
 
-        ChangeId changeId() {
+        ChangeId changeId(Supplier<ChangeId> newId) {
             if (changeId == null) {
-                changeId = ids.take();
+                changeId = newId.get();
                 slots.put(slot, LANE, changeId.lane());
                 slots.put(slot, SEQUENCE, changeId.sequence());
             }

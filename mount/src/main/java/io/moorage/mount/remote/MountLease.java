@@ -110,6 +110,23 @@ public final class MountLease {
         }
     }
 
+    /** Returns a new idempotency key whose lane the group knows, so that this daemon or the next may repeat a change under it. */
+    public ChangeId takeId(Waiter waiter, long session) {
+        ChangeId id = ids.take();
+        long now = clock.nanos();
+        Long since = introducedAt.get(id.lane());
+        if (since == null || now - since > LANE_MEMORY.toNanos()) {
+            try {
+                send(waiter, session, renewal().setRequest(ids.toIntroduction(id)), null);
+            } catch (RuntimeException e) {
+                ids.release(id);
+                throw e;
+            }
+            introducedAt.put(id.lane(), now);
+        }
+        return id;
+    }
+
     /** Sends a change under a session and an idempotency key. */
     public MountResponse change(
             Waiter waiter,
@@ -117,12 +134,6 @@ public final class MountLease {
             ChangeId id,
             MountRequest.Builder request,
             MountClient.@Nullable Payload payload) {
-        long now = clock.nanos();
-        Long since = introducedAt.get(id.lane());
-        if (!id.inherited() && (since == null || now - since > LANE_MEMORY.toNanos())) {
-            send(waiter, session, renewal().setRequest(ids.toIntroduction(id)), null);
-            introducedAt.put(id.lane(), now);
-        }
         return send(waiter, session, request.setRequest(ids.toRequestId(id)), payload);
     }
 
@@ -132,7 +143,7 @@ public final class MountLease {
 
     /** Sends a change that a later daemon may repeat without harm. */
     public MountResponse change(Waiter waiter, long session, MountRequest.Builder request) {
-        ChangeId id = ids.take();
+        ChangeId id = takeId(waiter, session);
         try {
             return change(waiter, session, id, request, null);
         } finally {

@@ -22,7 +22,7 @@ public final class MountCounters {
         KERNEL_MINOR,
         /** The kernel's id of the request that was read last. */
         LAST_REQUEST,
-        /** Not 0 while the kernel may be repeating a call after ESTALE. It has a bit for each file that was looked up since. */
+        /** Not 0 while the kernel may be repeating a call after ESTALE. It has a bit for each file that was looked up since, and not yet opened. */
         RETRIED_FILES
     }
 

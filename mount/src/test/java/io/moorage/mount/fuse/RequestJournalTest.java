@@ -34,16 +34,16 @@ class RequestJournalTest {
     void aResentRequestKeepsItsKeyAndNoOtherChangeTakesItsLane() throws IOException {
         RequestJournal journal = restart(0);
         RequestJournal.Entry answered = journal.add(2, request(50));
-        ChangeId answeredId = answered.changeId();
-        ChangeId first = journal.add(4, request(60)).changeId();
+        ChangeId answeredId = answered.changeId(ids::take);
+        ChangeId first = journal.add(4, request(60)).changeId(ids::take);
         answered.remove();
 
         journal = restart(0);
         List<ChangeId> others = List.of(ids.take(), ids.take());
         RequestJournal.Entry resent = journal.add(4, request(60));
 
-        assertThat(resent.changeId()).isEqualTo(new ChangeId(first.lane(), first.sequence(), true));
-        assertThat(ids.toRequestId(resent.changeId()).getAttempt()).isPositive();
+        assertThat(resent.changeId(ids::take)).isEqualTo(new ChangeId(first.lane(), first.sequence(), true));
+        assertThat(ids.toRequestId(resent.changeId(ids::take)).getAttempt()).isPositive();
         assertThat(others).noneMatch(id -> id.lane() == first.lane()).allMatch(id -> id.sequence() > first.sequence());
         assertThat(others.get(0).lane()).isEqualTo(answeredId.lane());
         assertThat(journal.hasInherited()).isFalse();

@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -217,6 +219,9 @@ final class KernelModel extends FuseQueue {
         }
     }
 
+    /** The paths whose open has got ESTALE. */
+    final Set<String> reopened = new TreeSet<>();
+
     private final Map<Long, Node> nodes = new TreeMap<>(Map.of(1L, new Node(1)));
     /** By the id of the directory, a slash and the name. */
     private final Map<String, Dentry> dentries = new TreeMap<>();
@@ -247,6 +252,9 @@ final class KernelModel extends FuseQueue {
     /** do_file_open, lookup_open and fuse_atomic_open */
     File open(String path, int flags, long process) {
         return retrying(again -> {
+            if (again) {
+                reopened.add(path);
+            }
             Node directory = directoryOf(path, again);
             Node node;
             try {

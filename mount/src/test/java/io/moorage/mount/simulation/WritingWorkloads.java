@@ -179,7 +179,14 @@ final class WritingWorkloads {
                     int choice = random.nextInt(10);
                     if (file == null) {
                         open(path, O_CREAT | flags);
+                        if (!hasLostWrites() && !world.has(MountSimulation.Fault.CRASHES)) {
+                            assertThat(machine.kernel.reopened)
+                                    .as("needless retries")
+                                    .doesNotContain(path);
+                        }
                         truncate(0);
+                    } else if (random.nextInt(8) == 0) {
+                        close();
                     } else if (choice < 5) {
                         write(random.nextInt(100), bytesOf(random.nextLong(), random.nextLong()));
                     } else if (choice < 6) {
