@@ -24,8 +24,6 @@ reconciles() { # number of reconciliations of StorageClusters, and their total s
 }
 
 if [ -n "${E2E_FORMER_IMAGE:-}" ]; then "$home/deploy/e2e/upgrade.sh"; fi
-if [ "${E2E_TUTORIALS:-true}" = true ]; then "$home/deploy/e2e/tutorials.sh"; fi
-if [ "${E2E_CSI:-true}" = true ]; then "$home/deploy/e2e/csi.sh"; fi
 
 # ------------------------------------------------------------------------------------------------------------------------------
 step "install the operator with two replicas and check its permissions"
@@ -381,3 +379,6 @@ kubectl delete namespace "$namespace" --timeout 60s >/dev/null
 number "the namespace was deleted in $((SECONDS - made)) s"
 
 summary
+
+if [ "${E2E_TUTORIALS:-true}" = true ]; then "$home/deploy/e2e/tutorials.sh"; fi
+if [ "${E2E_CSI:-true}" = true ]; then "$home/deploy/e2e/csi.sh"; fi

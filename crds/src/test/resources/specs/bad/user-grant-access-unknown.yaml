@@ -1,6 +1,6 @@
 # refused by: schema
 # field: spec.grants[0].access
-# message: supported values: "Admin", "ReadOnly", "ReadWrite"
+# message: supported values: "Admin", "Owner", "ReadOnly", "ReadWrite"
 apiVersion: moorage.io/v1beta1
 kind: StorageUser
 metadata:
