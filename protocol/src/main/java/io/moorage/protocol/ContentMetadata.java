@@ -12,6 +12,9 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class ContentMetadata {
+    /** An attribute without a value: the entry had a digest until a write or an append changed its bytes. */
+    public static final String HAD_DIGEST = "digest.former";
+
     private static final Set<String> TIMES = Set.of(
             // moorage put, rclone, s3fs, Cyberduck
             PosixMetadata.MTIME,

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.collect.Lists;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.mount.state.MountCounters;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two mounts of one volume, through the kernel. {@code MountIT} adds other programs, and faults of the cluster. */
@@ -139,16 +141,12 @@ class MountCommandTest {
     void callsThatDependOnTheCachesOfTheKernelFollowTheCluster(String check) throws Exception {
         assumeTrue(Files.isExecutable(Path.of("/usr/bin/python3")), "needs /usr/bin/python3");
         assertStatus(json("PATCH", URL, "{'quota':{'bytes':1073741824}}"), 200);
-        Process process = new ProcessBuilder(
-                        "/usr/bin/python3",
-                        "src/test/resources/mounts/kernel_calls.py",
-                        check,
-                        first.path() + "",
-                        second.path() + "")
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
+        succeed(new ProcessBuilder(
+                "/usr/bin/python3",
+                "src/test/resources/mounts/kernel_calls.py",
+                check,
+                first.path() + "",
+                second.path() + ""));
         Files.deleteIfExists(first.resolve(check));
     }
 
@@ -163,6 +161,53 @@ class MountCommandTest {
             assertThat(Files.readAllBytes(second.resolve("model"))).isEqualTo(bytes);
             assertThatIOException().isThrownBy(() -> read(reader)).withMessageContaining("Stale");
         }
+    }
+
+    /** rclone stores the MD5 of an upload in parts as metadata. That of another upload is its ETag. */
+    @ParameterizedTest
+    @CsvSource({"2000000, 0", "2000000, 5M", "1000, never"})
+    void rcloneNoticesAWriteThatKeepsTheSize(int size, String cutoff, @TempDir Path local) throws Exception {
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/rclone")), "needs /usr/bin/rclone");
+        assertStatus(json("PATCH", URL, "{'quota':{'bytes':1073741824}}"), 200);
+        Path image = Files.write(local.resolve("image"), new byte[size]);
+        String remote = ":s3:" + VOLUME + "/images";
+        if (cutoff.equals("never")) {
+            Files.copy(image, Files.createDirectories(first.resolve("images")).resolve("image"));
+        } else {
+            rclone("copy", "--ignore-times", "--s3-upload-cutoff", cutoff, local.toString(), remote);
+        }
+        try (FileChannel file = FileChannel.open(first.resolve("images/image"), WRITE)) {
+            write(file, "changed");
+        }
+        rclone("sync", "--checksum", remote, local.toString());
+        assertThat(image).hasSameBinaryContentAs(first.resolve("images/image"));
+        Files.delete(first.resolve("images/image"));
+    }
+
+    private static void rclone(String... arguments) throws Exception {
+        ProcessBuilder command = new ProcessBuilder(Lists.asList("/usr/bin/rclone", arguments));
+        command.environment().clear();
+        command.environment()
+                .putAll(Map.of(
+                        "RCLONE_CONFIG",
+                        "/dev/null",
+                        "RCLONE_S3_PROVIDER",
+                        "Other",
+                        "RCLONE_S3_NO_CHECK_BUCKET",
+                        "true",
+                        "RCLONE_S3_ENDPOINT",
+                        S3Fixture.endpoint().toString(),
+                        "RCLONE_S3_ACCESS_KEY_ID",
+                        S3Fixture.alice().id(),
+                        "RCLONE_S3_SECRET_ACCESS_KEY",
+                        S3Fixture.alice().secret()));
+        succeed(command);
+    }
+
+    private static void succeed(ProcessBuilder command) throws Exception {
+        Process process = command.redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
     }
 
     /** The file is longer than the ring of a read-ahead, and has enough extents to be in pages. */

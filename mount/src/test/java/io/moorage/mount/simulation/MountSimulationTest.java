@@ -78,7 +78,6 @@ class MountSimulationTest {
     @CsvSource({
         "SizeProbes,      kernelHasSize, true,  Log,      what sendfile shows after an open",
         "FileChanges,     mayBeRollback, false, Ranges,   the synced range",
-        "FileChanges,     mayBeRollback, false, Ranges,   which no call has filled with zeros",
         "FileLocks$Owner, uses,          true,  Counter,  the cluster has the lock that a program holds",
         "MountContext,    isReadOnly,    true,  LockFile, success of O_EXCL for a name that is gone"
     })

@@ -29,10 +29,13 @@ import io.moorage.protocol.v1.Rename;
 import io.moorage.protocol.v1.RestoreProgress;
 import io.moorage.protocol.v1.RestoreState;
 import io.moorage.protocol.v1.Result;
+import io.moorage.protocol.v1.WriteCall;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /** A real store with one mountable volume, and as much of an API server as mounts need. All bytes travel inside the commands. */
@@ -41,6 +44,9 @@ final class SimulatedCluster implements AutoCloseable {
     private static final ByteString HOLDER = ByteString.copyFromUtf8("holder");
 
     record Answer(MountResponse response, ByteString bytes) {}
+
+    /** Each sees the writes of mounts before the store does. */
+    final List<Consumer<WriteCall>> writeChecks = new ArrayList<>();
 
     private final GroupStore store;
     private final LongSupplier nowMs;
@@ -84,6 +90,7 @@ final class SimulatedCluster implements AutoCloseable {
     }
 
     private Answer change(MountRequest request, ByteString bytes) {
+        writeChecks.forEach(check -> check.accept(request.getWrite()));
         Command.Builder command = Command.newBuilder();
         command.getMountBuilder().setHolder(HOLDER).setCall(request.toBuilder().clearRequest());
         if (!bytes.isEmpty()) {

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import io.moorage.mount.linux.Errno;
+import io.moorage.protocol.v1.Entry;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -97,13 +98,22 @@ final class WritingWorkloads {
         /** By the index of a range. Later writes have greater numbers. */
         private final Map<Integer, Long> acknowledged = new TreeMap<>();
 
-        private long last;
         private final boolean allocates = random.nextBoolean();
-        private long allocated;
+        private long last;
 
         Ranges(MountSimulation world) {
             super(world);
             cluster.put("ranges", ByteString.EMPTY, "md5chksum", "1B2M2Y8AsgTpgAmY7PhCfg==");
+            cluster.writeChecks.add(write -> {
+                Entry file = cluster.entry("ranges").orElseThrow();
+                boolean isThisVersion =
+                        write.getRequiredVersion() == 0 || write.getRequiredVersion() == file.getVersion();
+                if (write.getFileId() == file.getPosix().getFileId() && isThisVersion) {
+                    assertThat(write.getTruncateTo())
+                            .as("a truncation that adds zeros")
+                            .isLessThanOrEqualTo(file.getSize());
+                }
+            });
         }
 
         @Override
@@ -124,9 +134,7 @@ final class WritingWorkloads {
                         file.fsync();
                         acknowledged.putAll(written);
                     } else if (choice < 19 && allocates) {
-                        long size = RANGE_BYTES * (last + random.nextInt(4) + 1);
-                        allocated = Math.max(allocated, size);
-                        file.allocate(size);
+                        file.allocate(RANGE_BYTES * (last + random.nextInt(4) + 1));
                     } else {
                         close();
                     }
@@ -148,11 +156,6 @@ final class WritingWorkloads {
                     throw new AssertionError("the synced range " + index + " has lost " + number + ": " + stored);
                 }
             });
-            if ((long) stored.size() * Long.BYTES > allocated) {
-                assertThat(stored.get(stored.size() - 1))
-                        .as("the end of the file, which no call has filled with zeros")
-                        .isNotZero();
-            }
             if (!stored.isEmpty()) {
                 assertThat(cluster.entry("ranges").orElseThrow().getMetadataList())
                         .as("the stored digest of former bytes")

@@ -8,6 +8,7 @@ import io.moorage.node.store.ChangeFeedWriter.Cause;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.ContentMetadata;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentLists;
 import io.moorage.protocol.StoreLimits;
@@ -111,8 +112,7 @@ final class EntryOperations {
                     old,
                     ImmutableRangeSet.of(ExtentPages.around(old.getSize(), 0)));
             entry = opened.toBuilder().clearLock();
-            clearDigests(entry);
-            FileFields.dropContentMetadata(entry, context.format());
+            noteChangedBytes(entry, context.format());
             FileFields.noteForeignWrite(entry, context.timeMs);
             entries.shareExtents(volume, key, opened);
             if (!coalesce(volume, entry, append.getContent())) {
@@ -281,6 +281,20 @@ final class EntryOperations {
                     .sum();
         }
         return content.getInline().size();
+    }
+
+    /** Removes all that describes the former bytes from an entry that is changed in place, and notes whether it had a digest. */
+    static void noteChangedBytes(Entry.Builder entry, int format) {
+        int attributes = entry.getAttributesCount();
+        boolean hadDigests = entry.getDigestsCount() > 0;
+        clearDigests(entry);
+        FileFields.dropContentMetadata(entry, format);
+        if (format >= StoreLimits.REPLACEMENT_FORMAT && (hadDigests || entry.getAttributesCount() < attributes)) {
+            long before = entry.getAttributesList().stream()
+                    .filter(item -> item.getName().compareTo(ContentMetadata.HAD_DIGEST) < 0)
+                    .count();
+            entry.addAttributes((int) before, MetadataItem.newBuilder().setName(ContentMetadata.HAD_DIGEST));
+        }
     }
 
     /** Removes the digests, which are of the whole content, from an entry whose content changes. */

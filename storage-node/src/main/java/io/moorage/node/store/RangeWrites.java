@@ -84,8 +84,7 @@ final class RangeWrites {
         List<Extent> opened = open(volume, old, touched).getExtentsList();
         List<Extent> base = kept < old.getSize() ? ExtentLists.cut(opened, 0, kept) : opened;
         List<Extent> extents = splice.store(fresh -> overwrite(base, size, ranges, fresh));
-        EntryOperations.clearDigests(next);
-        FileFields.dropContentMetadata(next, context.format());
+        EntryOperations.noteChangedBytes(next, context.format());
         next.setVersion(context.version)
                 .setModifiedAtMs(context.timeMs)
                 .setSize(size)

@@ -27,6 +27,7 @@ public final class ObjectReads {
             "Content-Type", "Content-Language", "Expires", "Cache-Control", "Content-Disposition", "Content-Encoding");
 
     private final ObjectEncryption encryption;
+    private final RcloneDigests digests = new RcloneDigests();
 
     public ObjectReads(ObjectEncryption encryption) {
         this.encryption = encryption;
@@ -43,8 +44,10 @@ public final class ObjectReads {
         }
     }
 
-    public void head(S3Exchange exchange, Bucket bucket) {
-        respondHeaders(exchange, bucket, ObjectLookup.find(exchange, bucket));
+    public void head(S3Exchange exchange, Bucket bucket) throws IOException {
+        StoredObject object = ObjectLookup.find(exchange, bucket);
+        respondHeaders(exchange, bucket, object);
+        digests.addTo(exchange, bucket, object);
     }
 
     /** Checks key and conditions, and sets status and headers. @return the bytes to send */
