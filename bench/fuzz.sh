@@ -12,7 +12,7 @@ length=${1:-600}
 work=${FUZZ_DIRECTORY:-system-tests/target/fuzz}
 findings=system-tests/src/test/resources/fuzz
 if [ "$length" = quick ]; then
-  limit=(-seed=1 -runs=5000)
+  limit=(-seed=1)
   compilers=-XX:TieredStopAtLevel=1
 elif [[ $length =~ ^[1-9][0-9]*$ ]]; then
   limit=("-max_total_time=$length")
@@ -41,13 +41,17 @@ done
 fuzz() {
   local target=$1 log=$work/$1.log
   # Long runs continue from the inputs that earlier ones have collected.
-  local corpus=$work/corpus/$target
-  if [ "$length" = quick ]; then corpus=$work/seeds/$target; fi
+  local corpus=$work/corpus/$target runs=-1
+  if [ "$length" = quick ]; then
+    corpus=$work/seeds/$target runs=5000
+    # Each of its inputs starts a mount.
+    if [ "$target" = fuse ]; then runs=1000; fi
+  fi
   mkdir -p "$corpus"
   if [ -d "$findings/$target" ]; then cp "$findings/$target"/* "$work/seeds/$target"; fi
   if "${java[@]}" com.code_intelligence.jazzer.Jazzer --target_class=io.moorage.it.fuzz.Fuzzer "--target_args=$target" \
     '--instrumentation_includes=io.moorage.**' '--custom_hook_includes=io.moorage.**' "--reproducer_path=$work" \
-    "${limit[@]}" -max_len=32768 -timeout=120 -reload=0 -print_final_stats=1 "-artifact_prefix=$work/$target-" \
+    "${limit[@]}" "-runs=$runs" -max_len=32768 -timeout=120 -reload=0 -print_final_stats=1 "-artifact_prefix=$work/$target-" \
     "$corpus" "$work/seeds/$target" >"$log" 2>&1; then
     echo "$target: no finding in $(sed -n 's/^stat::number_of_executed_units: *//p' "$log") inputs"
   else
