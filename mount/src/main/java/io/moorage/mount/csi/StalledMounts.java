@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 final class StalledMounts {
     static final Duration INTERVAL = Duration.ofSeconds(5);
 
-    /** In the plugin's container, so that only those who may exec into it can give up writes. */
+    /** In the plugin's container, so that discarding pending writes requires permission for kubectl exec. */
     private static final Path REQUESTS = Path.of("/tmp/abandon");
 
     /** 20 s: longer than a failover, or the start of a container. */

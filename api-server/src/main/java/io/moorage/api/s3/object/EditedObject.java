@@ -25,8 +25,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * An object that the console changes. PutObject and CopyObject make a new object, with the defaults of the bucket. An edit keeps the owner,
- * the ACL, the lock and the stored headers instead, as a write through a mount does. It needs only the right to write, because it gives
- * nobody an access that the object did not give.
+ * the ACL, the lock and the stored headers instead, as a write through a mount does. It needs only write permission, because it grants
+ * no new permissions.
  */
 @NullMarked
 record EditedObject(StoredObject present) {
