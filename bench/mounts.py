@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Compares `moorage mount` with Moorage's S3 API, and with the mounts of s3fs, SeaweedFS and JuiceFS, by turns.
+"""Compares Moorage's shared and exclusive mounts with its S3 API, other mounts and the local disk, by turns.
 
-Prints a table in Markdown, and its progress to standard error. Needs root, FUSE, Python 3.10, fio and git.
+Prints a table in Markdown, and its progress to standard error. Ends with status 1 if a row has failed.
+Needs root, FUSE, Python 3.10, fio, git and tar.
 docs/mounts.md describes the method, and how to install the other programs.
 """
 
 import argparse
 import contextlib
 import http.client
-import json
 import os
 import signal
 import statistics
@@ -16,106 +16,28 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
 from pathlib import Path
 
 from compare import CHECKOUT, ENDINGS, launcher, names, number, size
 from comparison import BenchError
+from comparison.file_rows import ROWS, Tree, Work, settle
 from comparison.moorage import Moorage
 from comparison.peers import Minio, SeaweedFs
 from comparison.request import HOST
 from comparison.rows import KIB, MIB, Api
 from comparison.store import BUCKET, PORTS_PER_STORE, Store, find_program
 
-SYSTEMS = ("moorage", "s3", "s3fs", "seaweedfs", "juicefs")
+SYSTEMS = ("moorage", "exclusive", "other", "s3", "s3fs", "seaweedfs", "juicefs", "disk")
+# The mounts of the installation that is measured.
+OURS = ("moorage", "exclusive")
+
+# By row and system: the figure of each turn. A row that has failed has none.
+Figures = dict[str, dict[str, list[float]]]
 
 
-@dataclass(frozen=True)
-class Work:
-    """The amounts of one turn, and the directory that its rows share."""
-
-    directory: Path
-    file_bytes: int
-    files: int
-    seconds: float
-
-
-def fio(work: Work, pattern: str, block: str, jobs: int, *options: str) -> dict[str, float]:
-    """Returns the rates of a run. A read first drops the file's pages, and a write ends with fsync."""
-    command = ["fio", f"--name=of{jobs}", f"--directory={work.directory}", f"--rw={pattern}", f"--bs={block}"]
-    command += [f"--size={work.file_bytes // jobs}", f"--numjobs={jobs}", "--group_reporting", "--fallocate=none"]
-    command += ["--end_fsync=1", "--thread", "--output-format=json", *options]
-    output = subprocess.run(command, check=True, capture_output=True, text=True).stdout
-    rates: dict[str, float] = json.loads(output)["jobs"][0]["read" if "read" in pattern else "write"]
-    return rates
-
-
-def sequential(pattern: str, jobs: int, *options: str) -> Callable[[Work], float]:
-    return lambda work: fio(work, pattern, "1M", jobs, *options)["bw_bytes"] / MIB
-
-
-def scattered(pattern: str) -> Callable[[Work], float]:
-    return lambda work: fio(work, pattern, "4k", 1, "--runtime=1", f"--io_size={work.file_bytes // 16}")["iops"]
-
-
-def crowd(work: Work) -> float:
-    """Keeps 64 calls of each kind in flight, which takes a daemon to its limits of memory."""
-    patterns = ("write", "read", "randread", "randwrite")
-    return sum(fio(work, each, "1M", 64, "--runtime=10")["bw_bytes"] for each in patterns) / len(patterns) / MIB
-
-
-def create(work: Work) -> float:
-    directory = work.directory / "small"
-    directory.mkdir()
-    content, count, start = os.urandom(4 * KIB), 0, time.monotonic()
-    while count < work.files and time.monotonic() - start < work.seconds:
-        (directory / f"file-{count}").write_bytes(content)
-        count += 1
-    return count / (time.monotonic() - start)
-
-
-def list_long(work: Work) -> float:
-    # Lets the names and attributes expire that the kernel has from creating the files.
-    time.sleep(1.1)
-    start = time.monotonic()
-    sizes = [entry.stat().st_size for entry in os.scandir(work.directory / "small")]
-    return len(sizes) / (time.monotonic() - start)
-
-
-def clone(work: Work) -> float:
-    start = time.monotonic()
-    command = ["git", "clone", "-q", "--depth=1", f"file://{CHECKOUT}", str(work.directory / "clone")]
-    subprocess.run(command, check=True, capture_output=True)
-    return time.monotonic() - start
-
-
-# A row that reads needs the one that writes its files, so rows are chosen in groups.
-ROWS: dict[str, dict[str, Callable[[Work], float]]] = {
-    "stream": {
-        "write, MiB/s": sequential("write", 1),
-        "read, MiB/s": sequential("read", 1),
-        "read again with `O_DIRECT`, MiB/s": sequential("read", 1, "--direct=1"),
-    },
-    "streams": {
-        "write × 4, MiB/s": sequential("write", 4),
-        "read × 4, MiB/s": sequential("read", 4),
-    },
-    "random": {
-        "random reads of 4 KiB, ops/s": scattered("randread"),
-        "random writes of 4 KiB, ops/s": scattered("randwrite"),
-    },
-    "crowd": {"64 files at once, mean MiB/s of four patterns": crowd},
-    "small": {"create files of 4 KiB, files/s": create, "list them with sizes, files/s": list_long},
-    "git": {"`git clone`, s": clone},
-}
-
-
-def transfer(store: Moorage, row: str, work: Work) -> float | None:
+def transfer(store: Moorage, row: str, work: Work) -> float:
     """Does a sequential row over S3, with one request for each file."""
-    if not row.startswith(("read", "write")):
-        return None
     jobs = 4 if "4" in row else 1
     length, block = work.file_bytes // jobs, bytearray(os.urandom(MIB))
 
@@ -135,12 +57,6 @@ def transfer(store: Moorage, row: str, work: Work) -> float | None:
     with ThreadPoolExecutor(jobs) as threads:
         list(threads.map(send, range(jobs)))
     return work.file_bytes / MIB / (time.monotonic() - start)
-
-
-def settle() -> None:
-    """Keeps what a row has left to do out of the next one: unsynced writes, and the third copy."""
-    os.sync()
-    time.sleep(0.5)
 
 
 def unmount(path: Path) -> None:
@@ -176,12 +92,25 @@ class Bench:
         store.retry(require_mounted)
         store.require_loopback()
 
+    def mount_volume(self, store: Moorage, program: Path, name: str, *options: str) -> None:
+        """Each mount has a volume and a daemon of its own."""
+        store.run(str(program), "volume", "create", name, "--mountable")
+        state = f"--state-directory={self.work}/{name}-state"
+        self.mount(store, name, str(program), "mount", state, *options, name, "{}")
+
+    def start_other(self) -> None:
+        port = self.options.port_base + 3 * PORTS_PER_STORE
+        store = Moorage(self.work / "other", port, "The other Moorage", self.options.other, 3, {})
+        self.start(store)
+        self.mount_volume(store, self.options.other, "other")
+
     def start_moorage(self) -> None:
         store, program = self.moorage, str(self.options.moorage)
         self.start(store)
         if "moorage" in self.options.systems:
-            store.run(program, "volume", "create", "mounted", "--mountable")
-            self.mount(store, "moorage", program, "mount", f"--state-directory={self.work}/state", "mounted", "{}")
+            self.mount_volume(store, self.options.moorage, "moorage")
+        if "exclusive" in self.options.systems:
+            self.mount_volume(store, self.options.moorage, "exclusive", "--exclusive")
         if "s3fs" in self.options.systems:
             printed = store.run(program, "user", "create", "s3fs", "--grant", f"{BUCKET}:Admin")
             keys = dict(line.split("=", 1) for line in printed.splitlines() if "=" in line)
@@ -212,26 +141,42 @@ class Bench:
         options = ["--no-usage-report", "--cache-size=0", f"--metrics={store.address(1)}"]
         self.mount(store, "juicefs", program, "--no-agent", "mount", *options, names_at, "{}")
 
-    def measure(self) -> dict[str, dict[str, list[float]]]:
-        """Returns the figures of each row and system. Turn 0 warms up."""
+    def measure(self) -> Figures:
+        """The turns up to 0 warm up. A system that fails a row is left out of that group from then on."""
         options = self.options
-        figures: dict[str, dict[str, list[float]]] = {}
-        for turn in range(options.turns + 1):
-            amounts = (options.size, options.files, options.seconds) if turn else (options.size, 1000, 3)
-            for group in (group for group in options.rows if turn or group in ("stream", "streams", "small")):
+        tree = Tree.of(CHECKOUT, options.tree_files, self.work)
+        amounts = (options.size, options.files, options.seconds, options.random_seconds, tree)
+        figures: Figures = {row: {} for group in options.rows for row in ROWS[group]}
+        failed: set[tuple[str, str]] = set()
+        for turn in range(1 - options.warm_ups, options.turns + 1):
+            for group in options.rows:
                 for system in options.systems[:: 1 if turn % 2 else -1]:
                     work = Work(self.work / f"{system}-mount" / f"turn-{turn}", *amounts)
-                    work.directory.mkdir(parents=True, exist_ok=True)
-                    for row, run in ROWS[group].items():
-                        settle()
-                        figure = transfer(self.moorage, row, work) if system == "s3" else run(work)
-                        if figure is not None and turn:
-                            print(f"turn {turn}, {system}, {row}: {figure:.1f}", file=sys.stderr)
-                            figures.setdefault(row, {}).setdefault(system, []).append(figure)
+                    if (group, system) not in failed and not self.take_turn(turn, group, system, work, figures):
+                        failed.add((group, system))
         return figures
 
-    def daemon_peak_mib(self) -> float:
-        tasks = Path(f"/proc/{self.moorage.pids['moorage']}/task")
+    def take_turn(self, turn: int, group: str, system: str, work: Work, figures: Figures) -> bool:
+        """Returns false if a row has failed. The rows of a group share their files, so all of them lose their figures."""
+        rows = [row for row in ROWS[group] if system != "s3" or group in ("stream", "streams")]
+        for row in rows:
+            title = f"{f'turn {turn}' if turn > 0 else 'warm-up'}, {system}, {row}"
+            try:
+                work.directory.mkdir(parents=True, exist_ok=True)
+                settle()
+                figure = transfer(self.moorage, row, work) if system == "s3" else ROWS[group][row](work)
+            except (BenchError, OSError) as error:
+                print(f"{title}: failed: {error}", file=sys.stderr)
+                for lost in rows:
+                    figures[lost][system] = []
+                return False
+            print(f"{title}: {rounded(figure)}", file=sys.stderr)
+            if turn > 0:
+                figures[row].setdefault(system, []).append(figure)
+        return True
+
+    def daemon_peak_mib(self, system: str) -> float:
+        tasks = Path(f"/proc/{self.moorage.pids[system]}/task")
         daemon = "".join(children.read_text() for children in tasks.glob("*/children")).split()[0]
         return int(Path(f"/proc/{daemon}/status").read_text().split("VmHWM:")[1].split()[0]) / KIB
 
@@ -241,35 +186,51 @@ def parse_options() -> argparse.Namespace:
     add = parser.add_argument
     add("--tools", type=Path, metavar="DIR", help="has weed and minio in bin/ (default: the PATH has them)")
     add("--moorage", type=launcher, default=str(CHECKOUT), metavar="PATH", help="installation (default: this checkout)")
-    add("--systems", type=names(SYSTEMS), default=SYSTEMS, help=f"of {', '.join(SYSTEMS)} (default: all)")
+    add("--other", type=launcher, metavar="PATH", help="a second installation, whose shared mount is the system other")
+    add("--systems", type=names(SYSTEMS), help=f"of {', '.join(SYSTEMS)} (default: all; other only with --other)")
     add("--rows", type=names(ROWS), default=list(ROWS), help=f"of {', '.join(ROWS)} (default: all)")
     add("--turns", type=number(int, 1, 100), default=3, help="the table has their medians (default: %(default)s)")
+    add("--warm-ups", type=number(int, 1, 100), default=1, help="turns before these (default: %(default)s)")
     add("--size", type=size, default="256MiB", help="of a row's large files, in all (default: %(default)s)")
     add("--files", type=number(int, 1, 1e7), default=10_000, help="small files of a turn (default: %(default)s)")
     add("--seconds", type=number(float, 1, 3600), default=120, help="limit for creating them (default: %(default)s)")
-    add("--directory", type=Path, metavar="DIR", help="holds the data during the run (default: the temporary one)")
-    add("--port-base", type=number(int, 1024, 32000), default=26000, help="first of 300 ports (default: %(default)s)")
+    add("--random-seconds", type=number(int, 1, 3600), default=5, help="limit of a random row (default: %(default)s)")
+    add("--tree-files", type=number(int, 1, 1e7), help="of this checkout, for tar and git (default: all)")
+    add("--directory", type=Path, metavar="DIR", help="holds the data, and is the system disk (default: temporary)")
+    add("--port-base", type=number(int, 1024, 32000), default=26000, help="first of 400 ports (default: %(default)s)")
     options = parser.parse_args()
     if options.size % (64 * MIB):
         parser.error("--size must be a multiple of 64MiB")
+    options.systems = options.systems or [system for system in SYSTEMS if system != "other" or options.other]
+    if ("other" in options.systems) != bool(options.other):
+        parser.error("--other and the system other need each other; name both, or neither")
     return options
 
 
+def rounded(figure: float) -> str:
+    return f"{figure:,.0f}" if figure >= 100 else f"{figure:.3g}"
+
+
 def cell(figures: dict[str, list[float]], system: str) -> str:
-    """Returns the median, and in brackets the median of the mount's figure divided by this one in the same turn."""
-    if system not in figures:
-        return ""
-    text = f"{statistics.median(figures[system]):,.1f}"
-    if system == "moorage" or "moorage" not in figures:
-        return text
-    ratio = statistics.median(ours / its for ours, its in zip(figures["moorage"], figures[system], strict=True))
-    return f"{text} ({ratio:.2f})"
+    """Returns the median, and in brackets the median of each of our mounts' figures divided by this one of its turn."""
+    if not figures.get(system):
+        return "failed" if system in figures else ""
+    ratios = [
+        f"{statistics.median(ours / its for ours, its in zip(figures[mount], figures[system], strict=True)):.2f}"
+        if figures[mount]
+        else "-"
+        for mount in OURS
+        if mount in figures and system not in OURS
+    ]
+    return rounded(statistics.median(figures[system])) + (f" ({', '.join(ratios)})" if ratios else "")
 
 
-def compare(options: argparse.Namespace, work: Path) -> None:
+def compare(options: argparse.Namespace, work: Path) -> bool:
+    """Returns whether all rows have succeeded."""
     with contextlib.ExitStack() as cleanup:
         bench = Bench(options, work, cleanup)
-        starts = [bench.start_moorage] if {"moorage", "s3", "s3fs"} & set(options.systems) else []
+        starts = [bench.start_moorage] if {*OURS, "s3", "s3fs"} & set(options.systems) else []
+        starts += [bench.start_other] if "other" in options.systems else []
         starts += [bench.start_seaweedfs] if "seaweedfs" in options.systems else []
         starts += [bench.start_juicefs] if "juicefs" in options.systems else []
         with ThreadPoolExecutor() as threads:
@@ -279,8 +240,9 @@ def compare(options: argparse.Namespace, work: Path) -> None:
         for row, of in figures.items():
             cells = (cell(of, system) for system in options.systems)
             print(f"| {row} | {' | '.join(cells)} |")
-        if "moorage" in options.systems:
-            print(f"\nMoorage's daemon had at most {bench.daemon_peak_mib():.0f} MiB resident.")
+        for system in (system for system in OURS if system in options.systems):
+            print(f"\nThe daemon of {system} had at most {bench.daemon_peak_mib(system):.0f} MiB resident.")
+        return all(all(of.values()) for of in figures.values())
 
 
 def main() -> int:
@@ -289,15 +251,11 @@ def main() -> int:
         signal.signal(ending, signal.default_int_handler)
     try:
         with tempfile.TemporaryDirectory(prefix="moorage-mounts-", dir=options.directory) as work:
-            compare(options, Path(work).resolve())
-    except subprocess.CalledProcessError as error:
-        print(f"mounts.py: {error.cmd[0]} has failed: {error.stderr}", file=sys.stderr)
+            return 0 if compare(options, Path(work).resolve()) else 1
     except (BenchError, OSError) as error:
         print(f"mounts.py: {error}", file=sys.stderr)
     except KeyboardInterrupt:
         return 130
-    else:
-        return 0
     return 1
 
 
