@@ -24,9 +24,14 @@ final class SizeProbes {
     /** The bit of {@link Value#RETRIED_FILES} that no file has. */
     private static final long NO_FILE = Long.MIN_VALUE;
 
+    private static final long ALL_FILES = -1;
+
     private final MountContext mount;
     private final Inodes inodes;
     private final WriteBack writeBack;
+    /** A copy of {@link Value#RETRIED_FILES}, which can be read without the lock. */
+    private volatile long retriedFiles;
+
     private volatile long inheritedFiles;
     private final long inheritedUntil;
     private volatile long retryUntil;
@@ -35,7 +40,8 @@ final class SizeProbes {
         this.mount = mount;
         this.inodes = inodes;
         this.writeBack = writeBack;
-        inheritedFiles = mount.counters().get(Value.RETRIED_FILES);
+        retriedFiles = mount.counters().get(Value.RETRIED_FILES);
+        inheritedFiles = retriedFiles;
         retryUntil = mount.clock().nanos() + (inheritedFiles == 0 ? 0 : RETRY_NANOS);
         inheritedUntil = retryUntil;
     }
@@ -43,11 +49,12 @@ final class SizeProbes {
     /** Notes that the kernel is about to repeat a call, and will not do so again. */
     synchronized void expectRetry() {
         retryUntil = mount.clock().nanos() + RETRY_NANOS;
-        noteRetried(NO_FILE);
+        updateRetried(NO_FILE, 0);
     }
 
-    private synchronized void noteRetried(long bit) {
-        mount.counters().set(Value.RETRIED_FILES, mount.counters().get(Value.RETRIED_FILES) | bit);
+    private synchronized void updateRetried(long setBits, long clearedBits) {
+        retriedFiles = (retriedFiles | setBits) & ~clearedBits;
+        mount.counters().set(Value.RETRIED_FILES, retriedFiles);
     }
 
     private static long bitOf(Inode inode) {
@@ -57,17 +64,19 @@ final class SizeProbes {
     /** Must come before each reply with attributes, which the kernel may cache once the probes have ended. */
     void willShow(Inode inode) {
         continueInherited(inode);
+        if (retriedFiles == 0) {
+            return;
+        }
         long ended = inode.stat().type() == Stat.REGULAR && !inode.kernelSize.isProbed() ? bitOf(inode) : 0;
         synchronized (this) {
-            long retried = mount.counters().get(Value.RETRIED_FILES);
-            mount.counters().set(Value.RETRIED_FILES, mount.clock().nanos() < retryUntil ? retried & ~ended : 0);
+            updateRetried(0, mount.clock().nanos() < retryUntil ? ended : ALL_FILES);
         }
     }
 
     /** Notes that an open has succeeded, which ends its retry. */
     synchronized void opened(Inode inode) {
         inheritedFiles &= ~bitOf(inode);
-        mount.counters().set(Value.RETRIED_FILES, mount.counters().get(Value.RETRIED_FILES) & ~bitOf(inode));
+        updateRetried(0, bitOf(inode));
     }
 
     private void continueInherited(Inode inode) {
@@ -90,7 +99,7 @@ final class SizeProbes {
             }
             if (inode.stat().type() == Stat.REGULAR && !mount.isImmutable()) {
                 probe(inode, retryUntil);
-                noteRetried(bitOf(inode));
+                updateRetried(bitOf(inode), 0);
             }
         }
         refresh(waiter, inode, arrivedAt);

@@ -119,30 +119,49 @@ final class SpooledBatch implements MountClient.Payload {
         return batch;
     }
 
-    /** Reads up to the end of the file, a write that is cut short, or a record that makes no sense. */
     private void indexAll() throws IOException {
-        ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES);
-        long announced = 0;
-        for (long at = fileLength; file.read(record.clear(), at) == RECORD_BYTES; ) {
-            long offset = record.getLong(8);
-            int length = record.getInt(24);
-            at += RECORD_BYTES;
-            if (offset < 0 && length == 0 && announced == 0) {
-                announced = offset;
-                continue;
-            }
-            damaged = length <= 0
-                    || length > MAX_BYTES
-                    || offset < 0
-                    || offset + length < 0
-                    || (announced != 0 && length != lengthIn(announced));
-            if (damaged || at + length > file.size()) {
-                return;
-            }
-            fileLength = at - RECORD_BYTES;
-            index(record.flip());
-            at += length;
+        for (StoredWrites stored = new StoredWrites(file.size()); stored.next(); ) {
+            fileLength = stored.start - RECORD_BYTES;
+            index(stored.record.flip());
+        }
+    }
+
+    /** Steps through the writes in the file. */
+    private final class StoredWrites {
+        final ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES);
+        /** The offset of the checksum record before the write; 0 if it has none. */
+        long announced;
+        /** Where the bytes of the write are in the file. */
+        long start;
+
+        long end = HEADER_BYTES;
+
+        private final long limit;
+
+        StoredWrites(long limit) {
+            this.limit = limit;
+        }
+
+        /** Returns false at the limit, at a write that is cut short, and at a record that makes no sense, which damages the batch. */
+        boolean next() throws IOException {
             announced = 0;
+            for (start = end; start < limit && file.read(record.clear(), start) == RECORD_BYTES; ) {
+                long offset = record.getLong(8);
+                int length = record.getInt(24);
+                start += RECORD_BYTES;
+                if (offset < 0 && length == 0 && announced == 0) {
+                    announced = offset;
+                    continue;
+                }
+                damaged |= length <= 0
+                        || length > MAX_BYTES
+                        || offset < 0
+                        || offset + length < 0
+                        || (announced != 0 && length != lengthIn(announced));
+                end = start + length;
+                return !damaged && end <= limit;
+            }
+            return false;
         }
     }
 
@@ -160,26 +179,15 @@ final class SpooledBatch implements MountClient.Payload {
 
     /** Reads all writes, and fails if one differs from what was accepted. */
     void verify() throws IOException {
-        ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES);
         ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(fileLength, VERIFIED_BYTES));
-        long announced = 0;
         int verified = 0;
-        for (long at = HEADER_BYTES; !damaged && at < fileLength; ) {
-            at += read(record.clear(), at, RECORD_BYTES);
-            int length = record.getInt(24);
-            damaged = length < 0 || at + length > fileLength;
-            if (length == 0) {
-                announced = record.getLong(8);
-            } else if (!damaged) {
-                CRC32C checksum = checksumOf(record);
-                for (long end = at + length; at < end; checksum.update(buffer.flip())) {
-                    at += read(buffer.clear(), at, (int) Math.min(buffer.capacity(), end - at));
-                }
-                damaged = announced == 0 ? hasChecksums : (int) announced != (int) checksum.getValue();
-                hasChecksums |= announced != 0;
-                announced = 0;
-                verified++;
+        for (StoredWrites stored = new StoredWrites(fileLength); stored.next(); verified++) {
+            CRC32C checksum = checksumOf(stored.record);
+            for (long at = stored.start; at < stored.end; checksum.update(buffer.flip())) {
+                at += read(buffer.clear(), at, (int) Math.min(buffer.capacity(), stored.end - at));
             }
+            damaged |= stored.announced == 0 ? hasChecksums : (int) stored.announced != (int) checksum.getValue();
+            hasChecksums |= stored.announced != 0;
         }
         if (damaged || verified != writes) {
             throw new IOException(path + " differs from what was written to it; check the disk of the state directory");
