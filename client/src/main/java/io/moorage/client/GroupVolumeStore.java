@@ -73,6 +73,7 @@ record GroupVolumeStore(
         ContentWriter writer,
         ExtentJoiner joiner,
         PinManager pins,
+        RecentFiles recentFiles,
         boolean showsHidden)
         implements VolumeStore, VersionedStore {
     /** Larger entries are pinned while they are read, because they may be deleted meanwhile. */
@@ -95,7 +96,7 @@ record GroupVolumeStore(
 
     @Override
     public VolumeMounts mounts() {
-        return new VolumeMounts(volume, calls, directory, channels, writer, joiner);
+        return new VolumeMounts(volume, calls, directory, channels, writer, joiner, recentFiles);
     }
 
     @Override
@@ -105,7 +106,8 @@ record GroupVolumeStore(
 
     @Override
     public VolumeStore hidden() {
-        return new GroupVolumeStore(volume, calls, extents, directory, channels, writer, joiner, pins, true);
+        return new GroupVolumeStore(
+                volume, calls, extents, directory, channels, writer, joiner, pins, recentFiles, true);
     }
 
     @Override

@@ -43,6 +43,7 @@ public final class MoorageClient implements AutoCloseable {
     private final ExtentJoiner joiner;
     private final PinManager pins;
     private final ChangeCalls changes;
+    private final RecentFiles recentFiles = new RecentFiles();
     private final LeaseRenewer leases = new LeaseRenewer();
 
     /**
@@ -77,7 +78,8 @@ public final class MoorageClient implements AutoCloseable {
 
     /** Returns the entries of a volume as files. */
     public VolumeStore store(VolumeRef volume) {
-        return new GroupVolumeStore(volume, calls, extents, directory, channels, writer, joiner, pins, false);
+        return new GroupVolumeStore(
+                volume, calls, extents, directory, channels, writer, joiner, pins, recentFiles, false);
     }
 
     /** Returns the entries of a volume as keys and values. */

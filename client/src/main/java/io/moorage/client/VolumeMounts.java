@@ -23,7 +23,9 @@ import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.FileRef;
 import io.moorage.protocol.v1.Invalidation;
 import io.moorage.protocol.v1.Invalidations;
@@ -37,6 +39,7 @@ import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.ReadCall;
 import io.moorage.protocol.v1.ReadTreeRequest;
 import io.moorage.protocol.v1.ReadTreeResponse;
+import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.StatRequest;
 import io.moorage.protocol.v1.StatResponse;
 import io.moorage.protocol.v1.WriteCall;
@@ -45,6 +48,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,6 +85,7 @@ public final class VolumeMounts {
     private final NodeChannels channels;
     private final ContentWriter writer;
     private final ExtentJoiner joiner;
+    private final RecentFiles recent;
 
     VolumeMounts(
             VolumeRef volume,
@@ -88,13 +93,15 @@ public final class VolumeMounts {
             GroupDirectory directory,
             NodeChannels channels,
             ContentWriter writer,
-            ExtentJoiner joiner) {
+            ExtentJoiner joiner,
+            RecentFiles recent) {
         this.volume = volume;
         this.calls = calls;
         this.directory = directory;
         this.channels = channels;
         this.writer = writer;
         this.joiner = joiner;
+        this.recent = recent;
     }
 
     public FileCompaction compaction() {
@@ -141,11 +148,15 @@ public final class VolumeMounts {
             return;
         }
         if (change.getReplacedFileId() != 0) {
-            invalidations.addChangesBuilder().setFileId(change.getReplacedFileId());
+            invalidations
+                    .addChangesBuilder()
+                    .setFileId(change.getReplacedFileId())
+                    .setCommitVersion(change.getVersion());
         }
         Invalidation.Builder invalidation = invalidations
                 .addChangesBuilder()
                 .setFileId(change.getFileId())
+                .setCommitVersion(change.getVersion())
                 .setVersion(
                         switch (change.getKind()) {
                             case CHANGE_KIND_DELETED, CHANGE_KIND_EXPIRED -> 0;
@@ -155,6 +166,13 @@ public final class VolumeMounts {
         if (change.getParentId() != 0) {
             invalidation.setParentId(change.getParentId()).setName(TreePaths.name(change.getKey()));
         }
+    }
+
+    /** Returns the response to a change. One that is repeated may describe files that have changed again, so it names no commit. */
+    public static MountResponse responseOf(Result result) {
+        return result.getMount().toBuilder()
+                .setCommitVersion(result.getReplayed() ? 0 : result.getVersion())
+                .build();
     }
 
     /** Estimates how much more the cluster can store with the replicas of the home group. */
@@ -177,8 +195,30 @@ public final class VolumeMounts {
      * more inline bytes fails if they are overwritten meanwhile.
      */
     public RangeRead read(MountRequest call, ByteString holder) {
+        boolean namesVersion = call.getRead().getKnownVersion() != 0;
+        Extent cached = namesVersion ? recent.findRange(volume, holder, call) : null;
+        if (cached != null) {
+            return readCached(cached, () -> recent.forgetExtents(volume, holder, call));
+        }
         ReadTreeResponse answer = ask(call, holder);
+        if (namesVersion) {
+            recent.rememberExtent(volume, holder, call, answer);
+        }
         return new RangeRead(answer.getResponse(), reader(answer));
+    }
+
+    /** @param onUnavailable runs if no replica has the bytes, so that the sender's next attempt asks the home group */
+    private RangeRead readCached(Extent range, Runnable onUnavailable) {
+        Entry entry =
+                Entry.newBuilder().setSize(range.getLength()).addExtents(range).build();
+        Supplier<Optional<Entry>> relocate = () -> {
+            onUnavailable.run();
+            return Optional.empty();
+        };
+        return new RangeRead(
+                MountResponse.newBuilder().setLength(range.getLength()).build(),
+                new ContentReader(
+                        entry, Optional.empty(), new StoredReader(volume, 0, directory, channels), relocate, () -> {}));
     }
 
     private EntryReader reader(ReadTreeResponse answer) {
@@ -216,7 +256,12 @@ public final class VolumeMounts {
         try {
             if (length == 0) {
                 new BodyBuffer(body, 0).fill(0);
-                return submit(call, command);
+                MountResponse response = submit(call, command);
+                if (call.hasCreate() && response.hasFile()) {
+                    // A mount gives its files no key.
+                    recent.rememberKeyName(volume, response.getFile().getPosix().getFileId(), "");
+                }
+                return response;
             }
             WriteCall write = call.getWrite();
             // Chunks must have a known position, and lie in one range.
@@ -244,6 +289,7 @@ public final class VolumeMounts {
             if (e.code() != ErrorCode.ERROR_CODE_CONFLICT && e.code() != ErrorCode.ERROR_CODE_UPLOAD_EXPIRED) {
                 throw e;
             }
+            recent.forgetKeyName(volume, call.getWrite().getFileId());
             joiner.inBackground(() -> relieve(call.getWrite().getFileId()));
             throw MoorageException.retryable(ErrorCode.ERROR_CODE_SLOW_DOWN, Reasons.of(e), Duration.ofSeconds(1));
         }
@@ -263,27 +309,31 @@ public final class VolumeMounts {
         return bytes;
     }
 
-    /** Returns the cluster's key that protects a file. Clusters without keys are spared this read. */
+    /** Returns the cluster's key that protects a file. The group is asked only if the cluster has keys, and the file is not recent. */
     private String keyNameOf(long fileId) {
         if (channels.clusterKeys().current().isEmpty()) {
             return "";
         }
+        String cached = recent.findKeyName(volume, fileId);
+        if (cached != null) {
+            return cached;
+        }
         ReadTreeRequest.Builder request = ReadTreeRequest.newBuilder()
                 .setVolumeId(volume.id())
                 .setFragments(ReadCall.newBuilder().setFile(FileRef.newBuilder().setId(fileId)));
-        return EntryEncryption.keyName(calls.readTree(
-                        volume.group(), request, CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM))
-                .getEntry()
-                .getAttributesList());
+        ReadTreeResponse answer = calls.readTree(
+                volume.group(), request, CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM));
+        String keyName = EntryEncryption.keyName(answer.getEntry().getAttributesList());
+        if (answer.hasEntry()) {
+            recent.rememberKeyName(volume, fileId, keyName);
+        }
+        return keyName;
     }
 
     private MountResponse submit(MountRequest call, MountCommand.Builder mount) {
         Command.Builder command = Command.newBuilder().setMount(mount);
-        return calls.submit(
-                        volume,
-                        call.hasRequest() ? command.setRequest(call.getRequest()) : command,
-                        CallOptions.DEFAULT)
-                .getMount();
+        return responseOf(calls.submit(
+                volume, call.hasRequest() ? command.setRequest(call.getRequest()) : command, CallOptions.DEFAULT));
     }
 
     /** Makes room in a file that has run out of extents, so that its writers need not wait for a mover that is away or has no budget. */

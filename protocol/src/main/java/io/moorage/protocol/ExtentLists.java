@@ -135,6 +135,16 @@ public final class ExtentLists {
             return this;
         }
 
+        /** Returns the bytes behind the reader of the extent within which it stands; 0 between two extents. */
+        public int bytesBehind() {
+            return (int) passed;
+        }
+
+        /** Returns the bytes ahead of the reader of the extent within which it stands; 0 between two extents. */
+        public int bytesAhead() {
+            return passed == 0 ? 0 : (int) (length(present()) - passed);
+        }
+
         private Extent present() {
             return index < extents.size() ? extents.get(index) : LONGEST_HOLE;
         }

@@ -23,6 +23,9 @@ final class FeedFollower {
 
     private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(2);
 
+    /** After a poll that has found only this mount's changes. The first change by another writer is noticed that much later. */
+    private static final Duration PAUSE_WHILE_ALONE = Duration.ofMillis(300);
+
     private final MountContext mount;
     private final Freshness freshness;
     private final Inodes inodes;
@@ -61,7 +64,7 @@ final class FeedFollower {
                 hasGap = !isCurrent;
                 if (hasGap) {
                     freshness.feedLives(Duration.ZERO);
-                    pausedUntil = mount.clock().nanos() + PAUSE_AFTER_FAILURE.toNanos();
+                    pause(PAUSE_AFTER_FAILURE);
                 }
             }
         }
@@ -82,6 +85,11 @@ final class FeedFollower {
         do {
             PollCall.Builder poll = PollCall.newBuilder().setPosition(position).setWaitMs((int) POLL_WAIT.toMillis());
             found = call(MountRequest.newBuilder().setPoll(poll)).getInvalidations();
+            if (found.getChangesCount() > 0
+                    && found.getChangesList().stream()
+                            .allMatch(change -> inodes.ownCommits.contains(change.getCommitVersion()))) {
+                pause(PAUSE_WHILE_ALONE);
+            }
             found.getChangesList().forEach(this::expire);
             position = found.getPosition();
             if (found.getAll()) {
@@ -97,10 +105,21 @@ final class FeedFollower {
     }
 
     private void expire(Invalidation change) {
-        inodes.expire(change.getFileId());
+        inodes.ownCommits.forgetBefore(change.getCommitVersion());
+        expire(change, change.getFileId());
         if (change.getParentId() != 0) {
             freshness.changed(Freshness.ofName(change.getParentId(), change.getName()));
-            inodes.expire(change.getParentId());
+            expire(change, change.getParentId());
         }
+    }
+
+    private void expire(Invalidation change, long fileId) {
+        if (!inodes.ownCommits.hasDescribed(change.getCommitVersion(), fileId)) {
+            inodes.expire(fileId);
+        }
+    }
+
+    private synchronized void pause(Duration time) {
+        pausedUntil = mount.clock().nanos() + time.toNanos();
     }
 }

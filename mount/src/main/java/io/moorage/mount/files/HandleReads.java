@@ -13,7 +13,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
-/** Reads bytes for open files: from their {@link ReadAhead}, or else from the cluster. Thread-safe. */
+/**
+ * Reads bytes for open files: from their {@link ReadAhead}, or else from the cluster. Thread-safe.
+ *
+ * <p>While the attributes of a file are {@linkplain Freshness fresh}, a read names their version, and the API server need not ask the home
+ * group. Those bytes are as recent as the pages that the kernel keeps. A lock ends the freshness, and a read with O_DIRECT names no version.
+ */
 @NullMarked
 final class HandleReads {
     /** The call that checks a file at its opening also brings its bytes, if it is this small. */
@@ -40,7 +45,7 @@ final class HandleReads {
                 || inode.hasPages()) {
             return inodes.ask(waiter, inode);
         }
-        return fetch(waiter, inode, 0, SMALL_FILE_BYTES, (response, body) -> {
+        return fetch(waiter, inode, range(0, SMALL_FILE_BYTES), (response, body) -> {
                     long generation = inode.generation();
                     boolean current = !writeBack.isDirty(inode.id())
                             && inode.stat().version() == response.getFile().getVersion();
@@ -59,7 +64,13 @@ final class HandleReads {
     }
 
     /** Passes the bytes of a range to {@code reply}, in direct buffers; fewer at the end of the file. */
-    void read(Waiter waiter, HandleTable.Handle handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
+    void read(
+            Waiter waiter,
+            HandleTable.Handle handle,
+            long offset,
+            int length,
+            boolean direct,
+            Consumer<List<ByteBuffer>> reply) {
         Inode inode = handle.inode;
         if (writeBack.affects(inode, offset, length)) {
             writeBack.drain(waiter, inode.id());
@@ -68,7 +79,11 @@ final class HandleReads {
             return;
         }
         BufferPool pool = mount.budget().replies();
-        fetch(waiter, inode, offset, length, (response, body) -> {
+        ReadCall.Builder call = range(offset, length);
+        if (!direct && inodes.isFresh(inode)) {
+            call.setKnownVersion(inode.stat().version());
+        }
+        fetch(waiter, inode, call, (response, body) -> {
             ByteBuffer buffer = pool.take(waiter);
             try {
                 buffer.limit((int) Math.min(length, response.getLength()));
@@ -105,7 +120,7 @@ final class HandleReads {
 
     private void fill(Inode inode, Segment segment) {
         try {
-            fetch(segment, inode, segment.offset, segment.length, (response, body) -> {
+            fetch(segment, inode, range(segment.offset, segment.length), (response, body) -> {
                 if (response.getLength() == segment.length) {
                     segment.fill(body);
                 }
@@ -117,14 +132,18 @@ final class HandleReads {
         }
     }
 
-    private MountResponse fetch(Waiter waiter, Inode inode, long offset, int length, MountClient.Receiver receiver) {
-        ReadCall.Builder call = ReadCall.newBuilder()
-                .setFile(inodes.ref(inode.id()))
-                .setOffset(offset)
-                .setLength(length);
+    private static ReadCall.Builder range(long offset, int length) {
+        return ReadCall.newBuilder().setOffset(offset).setLength(length);
+    }
+
+    private MountResponse fetch(Waiter waiter, Inode inode, ReadCall.Builder call, MountClient.Receiver receiver) {
+        call.setFile(inodes.ref(inode.id()));
         long askedAt = mount.clock().nanos();
         return mount.client().call(waiter, MountRequest.newBuilder().setRead(call), null, (response, body) -> {
-            inode.observe(Stat.of(response.getFile()), askedAt, mount.clock().nanos());
+            if (response.hasFile()) {
+                inode.observe(
+                        Stat.of(response.getFile()), askedAt, mount.clock().nanos());
+            }
             receiver.receive(response, body);
         });
     }

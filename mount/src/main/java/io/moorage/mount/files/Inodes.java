@@ -26,6 +26,8 @@ final class Inodes implements Closeable {
 
     private record Pinned(Inode inode, int count) {}
 
+    final OwnCommits ownCommits = new OwnCommits();
+
     private final MountContext mount;
     private final MetadataCache cache;
     private final Freshness freshness;
@@ -126,6 +128,7 @@ final class Inodes implements Closeable {
         if (response.hasFile()) {
             observeChange(response.getFile(), askedAt);
         }
+        ownCommits.add(response);
     }
 
     private void observeChange(MountedFile file, long askedAt) {

@@ -183,9 +183,10 @@ public final class VolumeFiles implements Closeable {
     }
 
     /** Passes the bytes of a range to {@code reply}, in direct buffers; fewer at the end of the file. */
-    public void read(Caller caller, long handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
+    public void read(
+            Caller caller, long handle, long offset, int length, boolean direct, Consumer<List<ByteBuffer>> reply) {
         HandleTable.Handle open = usable(handle);
-        reads.read(caller, open, offset, length, parts -> {
+        reads.read(caller, open, offset, length, direct, parts -> {
             long count = parts.stream().mapToLong(ByteBuffer::remaining).sum();
             if (count < length) {
                 open.inode.kernelSize.readEnded(offset + count);

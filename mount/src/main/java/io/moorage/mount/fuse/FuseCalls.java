@@ -157,7 +157,13 @@ final class FuseCalls {
     private void run(FuseRequest request, long file) throws IOException {
         switch (request.opcode()) {
             case Opcode.READ ->
-                files.read(request, request.longAt(0), request.longAt(8), request.intAt(16), request::reply);
+                files.read(
+                        request,
+                        request.longAt(0),
+                        request.longAt(8),
+                        request.intAt(16),
+                        (request.intAt(32) & O_DIRECT) != 0,
+                        request::reply);
             case Opcode.UNLINK -> files.namespace().remove(request, file, request.nameAt(0), false);
             case Opcode.RMDIR -> files.namespace().remove(request, file, request.nameAt(0), true);
             case Opcode.RENAME -> rename(request, file, 8, 0);

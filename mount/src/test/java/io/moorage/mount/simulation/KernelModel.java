@@ -90,6 +90,12 @@ final class KernelModel extends FuseQueue {
             return sendfile(offset, length);
         }
 
+        /** fuse_direct_IO, with O_DIRECT set by fcntl(2) if the file was opened without it */
+        ByteString readDirectly(long offset, int length) {
+            ByteBuffer arguments = struct(40).putLong(handle).putLong(offset).putInt(length);
+            return ByteString.copyFrom(call(15, node.id, arguments.putInt(32, flags | O_DIRECT)));
+        }
+
         /** fuse_splice_read, which does not ask for the attributes */
         ByteString sendfile(long offset, int length) {
             ByteString.Output out = ByteString.newOutput();

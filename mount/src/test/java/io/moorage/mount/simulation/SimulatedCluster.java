@@ -22,6 +22,7 @@ import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.RaiseFormat;
 import io.moorage.protocol.v1.RangeLock;
+import io.moorage.protocol.v1.ReadCall;
 import io.moorage.protocol.v1.ReadTreeRequest;
 import io.moorage.protocol.v1.ReadTreeResponse;
 import io.moorage.protocol.v1.ReleasePin;
@@ -33,7 +34,9 @@ import io.moorage.protocol.v1.WriteCall;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -47,6 +50,11 @@ final class SimulatedCluster implements AutoCloseable {
 
     /** Each sees the writes of mounts before the store does. */
     final List<Consumer<WriteCall>> writeChecks = new ArrayList<>();
+
+    Consumer<MountRequest> onCall = request -> {};
+
+    /** The bytes of files, by id and version. */
+    private final Map<List<Long>, ByteString> readVersions = new HashMap<>();
 
     private final GroupStore store;
     private final LongSupplier nowMs;
@@ -82,9 +90,11 @@ final class SimulatedCluster implements AutoCloseable {
 
     /** Returns null if the group refuses the command as a whole, as it does with a late copy of an acknowledged one. */
     Answer serve(MountRequest request, ByteString bytes) {
+        onCall.accept(request);
         return switch (request.getCallCase()) {
             case POLL -> new Answer(poll(request.getPoll().getPosition()), ByteString.EMPTY);
-            case DESCRIBE, LOOKUP, STAT, LIST, READ, TEST_LOCK -> query(request);
+            case READ -> read(request);
+            case DESCRIBE, LOOKUP, STAT, LIST, TEST_LOCK -> query(request);
             default -> change(request, bytes);
         };
     }
@@ -97,7 +107,26 @@ final class SimulatedCluster implements AutoCloseable {
             command.getMountBuilder().getContentBuilder().setInline(bytes);
         }
         Result result = apply(request.hasRequest() ? command.setRequest(request.getRequest()) : command);
-        return result.hasFailure() ? null : new Answer(result.getMount(), ByteString.EMPTY);
+        return result.hasFailure() ? null : new Answer(VolumeMounts.responseOf(result), ByteString.EMPTY);
+    }
+
+    /** Serves every range of a version that was read before, however outdated that version is. */
+    private Answer read(MountRequest request) {
+        ReadCall read = request.getRead();
+        long end = read.getOffset() + read.getLength();
+        ByteString known = readVersions.get(List.of(read.getFile().getId(), read.getKnownVersion()));
+        if (known != null && read.getOffset() < known.size()) {
+            ByteString bytes = known.substring((int) read.getOffset(), (int) Math.min(end, known.size()));
+            return new Answer(MountResponse.newBuilder().setLength(bytes.size()).build(), bytes);
+        }
+        Answer whole = query(request.toBuilder()
+                .setRead(read.toBuilder().setOffset(0).setLength(1 << 20))
+                .build());
+        if (whole.response().hasFile()) {
+            readVersions.put(
+                    List.of(read.getFile().getId(), whole.response().getFile().getVersion()), whole.bytes());
+        }
+        return query(request);
     }
 
     private Answer query(MountRequest request) {

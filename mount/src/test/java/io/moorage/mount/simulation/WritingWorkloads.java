@@ -268,6 +268,11 @@ final class WritingWorkloads {
                 int choice = random.nextInt(10);
                 if (file == null) {
                     open("counter", O_RDWR);
+                } else if (!locked.contains(0) && choice < 2) {
+                    long before = stored();
+                    assertThat(numbersIn(file.readDirectly(0, Long.BYTES)).get(0))
+                            .as("what O_DIRECT reads")
+                            .isGreaterThanOrEqualTo(before);
                 } else if (!locked.contains(0)) {
                     lock(usesFlock || choice < 7 ? 0 : 1 + random.nextInt(SIDE_BYTES));
                 } else if (choice < 5) {

@@ -242,6 +242,9 @@ final class MountReads {
         Entry opened = ExtentPages.open(
                 reader, volume.getId(), file, ImmutableRangeSet.of(Range.closedOpen(offset, offset + length)));
         List<Extent> range = ExtentLists.cut(opened.getExtentsList(), offset, length);
+        ExtentLists.Reader around = new ExtentLists.Reader(opened.getExtentsList());
+        answer.setExtentBytesBefore(around.skip(offset).bytesBehind())
+                .setExtentBytesAfter(around.skip(length).bytesAhead());
         answer.setEntry(view.locate(
                 volume.getId(),
                 file.toBuilder()
