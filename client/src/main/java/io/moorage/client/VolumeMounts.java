@@ -47,6 +47,7 @@ import io.moorage.protocol.v1.WriteRange;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -108,6 +109,10 @@ public final class VolumeMounts {
         return new FileCompaction(volume, calls, writer, this::reader);
     }
 
+    public ExclusiveMounts exclusive() {
+        return new ExclusiveMounts(this, volume, calls, writer);
+    }
+
     /** Returns the fields of the root directory; empty if the volume was not mountable in the state that the call names. */
     public Optional<PosixFields> root(CallOptions call) {
         StatRequest.Builder request = StatRequest.newBuilder()
@@ -128,7 +133,7 @@ public final class VolumeMounts {
         }
     }
 
-    /** Answers {@code describe}, {@code lookup}, {@code stat}, {@code list} or {@code test_lock}. Ignores {@code describe.state}. */
+    /** Answers {@code describe}, {@code lookup}, {@code stat}, {@code list}, {@code seek} or {@code test_lock}. Ignores {@code describe.state}. */
     public MountResponse query(MountRequest call, ByteString holder) {
         ReadTreeResponse answer = ask(call, holder);
         if (!answer.getResponse().hasInfo()) {
@@ -230,8 +235,9 @@ public final class VolumeMounts {
 
     private ReadTreeResponse ask(MountRequest call, ByteString holder) {
         // A program that holds a lock must not read from a replaced leader. Mounts cache names for a second anyway.
-        boolean trustsLease =
-                (call.hasLookup() || call.hasList()) && volume.consistency() != Consistency.CONSISTENCY_STRONG;
+        boolean trustsLease = (call.hasLookup() || call.hasList())
+                && !call.getNeedsLatest()
+                && volume.consistency() != Consistency.CONSISTENCY_STRONG;
         return calls.readTree(
                 volume.group(),
                 ReadTreeRequest.newBuilder()
@@ -244,7 +250,7 @@ public final class VolumeMounts {
     }
 
     /**
-     * Carries out one of the other calls but {@code poll}, once for each {@code call.request}.
+     * Carries out one of the other calls but {@code poll} and {@code batch}, once for each {@code call.request}.
      *
      * @param body the bytes of a write, and otherwise empty. It is read to its end before anything changes
      */
@@ -264,38 +270,41 @@ public final class VolumeMounts {
                 return response;
             }
             WriteCall write = call.getWrite();
-            // Chunks must have a known position, and lie in one range.
-            long position = write.getRangesCount() > 1 || write.getAppend()
-                    ? FilePart.APPENDED
-                    : write.getRanges(0).getOffset();
             String keyName = keyNameOf(write.getFileId());
-            return writer.write(
-                    volume,
-                    new FilePart("", position, keyName, Cutting.WHOLE),
-                    body,
-                    length,
-                    CallOptions.DEFAULT,
-                    content -> {
-                        MountResponse response =
-                                submit(call, command.setContent(content).setKeyName(keyName));
-                        if (response.getError() != MountError.MOUNT_ERROR_UNSPECIFIED) {
-                            throw new RefusedWrite(response);
-                        }
-                        return response;
-                    });
+            return writer.write(volume, partOf(write, keyName), body, length, CallOptions.DEFAULT, content -> {
+                MountResponse response =
+                        submit(call, command.setContent(content).setKeyName(keyName));
+                if (response.getError() != MountError.MOUNT_ERROR_UNSPECIFIED) {
+                    throw new RefusedWrite(response);
+                }
+                return response;
+            });
         } catch (RefusedWrite e) {
             return e.response;
         } catch (MoorageException e) {
-            if (e.code() != ErrorCode.ERROR_CODE_CONFLICT && e.code() != ErrorCode.ERROR_CODE_UPLOAD_EXPIRED) {
-                throw e;
-            }
-            recent.forgetKeyName(volume, call.getWrite().getFileId());
-            joiner.inBackground(() -> relieve(call.getWrite().getFileId()));
-            throw MoorageException.retryable(ErrorCode.ERROR_CODE_SLOW_DOWN, Reasons.of(e), Duration.ofSeconds(1));
+            throw askToRepeat(e, List.of(call));
         }
     }
 
-    private static long bytesOf(WriteCall write) {
+    /** Turns the failures of writes that the mount cures by sending the bytes again into SLOW_DOWN. */
+    MoorageException askToRepeat(MoorageException failure, List<MountRequest> writes) {
+        if (failure.code() != ErrorCode.ERROR_CODE_CONFLICT && failure.code() != ErrorCode.ERROR_CODE_UPLOAD_EXPIRED) {
+            return failure;
+        }
+        writes.forEach(call -> recent.forgetKeyName(volume, call.getWrite().getFileId()));
+        joiner.inBackground(() -> writes.forEach(call -> relieve(call.getWrite().getFileId())));
+        return MoorageException.retryable(ErrorCode.ERROR_CODE_SLOW_DOWN, Reasons.of(failure), Duration.ofSeconds(1));
+    }
+
+    static FilePart partOf(WriteCall write, String keyName) {
+        // Chunks must have a known position, and lie in one range.
+        long position = write.getRangesCount() > 1 || write.getAppend()
+                ? FilePart.APPENDED
+                : write.getRanges(0).getOffset();
+        return new FilePart("", position, keyName, Cutting.WHOLE);
+    }
+
+    static long bytesOf(WriteCall write) {
         long bytes = 0;
         for (WriteRange range : write.getRangesList()) {
             long more = range.getHole() ? 0 : range.getLength();
@@ -310,7 +319,7 @@ public final class VolumeMounts {
     }
 
     /** Returns the cluster's key that protects a file. The group is asked only if the cluster has keys, and the file is not recent. */
-    private String keyNameOf(long fileId) {
+    String keyNameOf(long fileId) {
         if (channels.clusterKeys().current().isEmpty()) {
             return "";
         }

@@ -1,5 +1,6 @@
 package io.moorage.protocol;
 
+import io.moorage.protocol.v1.CreateCall;
 import io.moorage.protocol.v1.FileTimestamp;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.PosixFieldsOrBuilder;
@@ -27,6 +28,17 @@ public final class FileModes {
     public static final int MAX_LINK_BYTES = 4095;
 
     private FileModes() {}
+
+    /** Returns the mode and owner of a new file. A directory with the bit setgid passes on its group, and to directories also the bit. */
+    public static PosixFields.Builder created(CreateCall create, PosixFields directory) {
+        boolean inheritsGroup = (directory.getMode() & SETGID) != 0;
+        boolean isDirectory = (create.getMode() & TYPE_BITS) == DIRECTORY;
+        return PosixFields.newBuilder()
+                .setMode((create.getMode() & (TYPE_BITS | PERMISSION_BITS))
+                        | (inheritsGroup && isDirectory ? SETGID : 0))
+                .setUid(create.getUid())
+                .setGid(inheritsGroup ? directory.getGid() : create.getGid());
+    }
 
     public static int type(PosixFieldsOrBuilder fields) {
         return fields.getMode() & TYPE_BITS;

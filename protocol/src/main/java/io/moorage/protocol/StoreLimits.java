@@ -25,6 +25,9 @@ public final class StoreLimits {
     /** The first store format in which a mount notices that a file was replaced, and metadata goes with the bytes that it describes. */
     public static final int REPLACEMENT_FORMAT = 12;
 
+    /** The first store format that has hard links and exclusive mounts, and in which mounts exchange names and share extents. */
+    public static final int LINK_FORMAT = 13;
+
     /** Fits a bucket name and an S3 key of 1024 bytes, and the longer keys of uploads under way. */
     public static final int MAX_KEY_BYTES = 1280;
 
@@ -133,6 +136,18 @@ public final class StoreLimits {
 
     /** Entries that a mount renames with a directory. The group applies nothing else meanwhile. */
     public static final int MAX_MOVED_BY_MOUNT = 10_000;
+
+    /** Names of one file. A write changes the entry of each. */
+    public static final int MAX_LINKS = 1000;
+
+    /** Changes in one batch of an exclusive mount. */
+    public static final int MAX_BATCH_CHANGES = 512;
+
+    /** Files that one deferred change writes. Their ranges must fit into the lower half of {@link #INLINE_IDS}. */
+    public static final int MAX_DEFERRED_WRITES = 24;
+
+    /** Exclusive mounts of a volume. */
+    public static final int MAX_EXCLUSIONS = 1000;
 
     /** Extents that one command compacts. */
     public static final int MAX_COMPACTED_EXTENTS = 10_000;

@@ -16,6 +16,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeMounts;
 import io.moorage.client.VolumeRef;
 import io.moorage.protocol.Hashes;
+import io.moorage.protocol.MountErrors;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.DescribeCall;
@@ -61,7 +62,7 @@ public final class MountsApi {
         try {
             new Call(exchange, request, body).run();
         } catch (MoorageException e) {
-            Optional<MountError> error = errorOf(e);
+            Optional<MountError> error = e instanceof BodyLengthException ? Optional.empty() : MountErrors.of(e.code());
             if (error.isEmpty() || exchange.context().res().isCommitted()) {
                 throw e;
             }
@@ -84,26 +85,6 @@ public final class MountsApi {
         } catch (InvalidProtocolBufferException e) {
             throw Problem.invalid("the body must begin with a MountRequest of at most 128 KiB: " + Reasons.of(e));
         }
-    }
-
-    /** Returns the errno for a failure that repeating the call does not cure. */
-    private static Optional<MountError> errorOf(MoorageException failure) {
-        if (failure instanceof BodyLengthException) {
-            return Optional.empty();
-        }
-        return Optional.ofNullable(
-                switch (failure.code()) {
-                    case ERROR_CODE_INVALID_ARGUMENT -> MountError.MOUNT_ERROR_INVALID;
-                    case ERROR_CODE_QUOTA_EXCEEDED -> MountError.MOUNT_ERROR_QUOTA;
-                    case ERROR_CODE_DISK_FULL -> MountError.MOUNT_ERROR_NO_SPACE;
-                    case ERROR_CODE_TOO_LARGE -> MountError.MOUNT_ERROR_TOO_LARGE;
-                    case ERROR_CODE_READ_ONLY -> MountError.MOUNT_ERROR_READ_ONLY;
-                    case ERROR_CODE_LOCKED -> MountError.MOUNT_ERROR_DENIED;
-                    case ERROR_CODE_COMPACTED -> MountError.MOUNT_ERROR_STALE;
-                    case ERROR_CODE_CORRUPT -> MountError.MOUNT_ERROR_UNREADABLE;
-                    case ERROR_CODE_OUTCOME_UNKNOWN -> MountError.MOUNT_ERROR_OUTCOME_UNKNOWN;
-                    default -> null;
-                });
     }
 
     private static MountResponse refusal(MountError error, String message) {
@@ -138,7 +119,7 @@ public final class MountsApi {
         }
 
         void run() throws IOException {
-            if (!request.hasWrite() && body.read() >= 0) {
+            if (!request.hasWrite() && !request.hasBatch() && body.read() >= 0) {
                 throw Problem.invalid("bytes follow the request, and only a write has some");
             }
             if (request.getStateVersion() != 0
@@ -146,7 +127,9 @@ public final class MountsApi {
                 exchange.authorizer().requireGrants();
             }
             List<Permission> toChange = permissionsToChange();
-            if (toChange.isEmpty() || request.hasRenewSession()) {
+            if (toChange.isEmpty()
+                    || request.hasRenewSession()
+                    || (request.hasBatch() && request.getBatch().getChangesCount() == 0)) {
                 exchange.setRoutine();
             }
             exchange.authorizer().check(Permission.LIST, mounted);
@@ -167,10 +150,12 @@ public final class MountsApi {
         /** A reader gets no session, because its locks could stop the writers. */
         private List<Permission> permissionsToChange() {
             return switch (request.getCallCase()) {
-                case DESCRIBE, LOOKUP, STAT, LIST, READ, POLL, TEST_LOCK, CALL_NOT_SET -> List.of();
+                case DESCRIBE, LOOKUP, STAT, LIST, READ, POLL, SEEK, TEST_LOCK, CALL_NOT_SET -> List.of();
                 case OPEN_SESSION, RENEW_SESSION, CLOSE_SESSION, CREATE, WRITE, RELEASE, SET_LOCK ->
                     List.of(Permission.WRITE);
-                case REMOVE, MOVE -> List.of(Permission.WRITE, Permission.DELETE);
+                case CREATE_UNNAMED, LINK, COPY -> List.of(Permission.WRITE);
+                // A deferred removal could not be refused in time.
+                case REMOVE, MOVE, EXCHANGE, OPEN_EXCLUSIVE, BATCH -> List.of(Permission.WRITE, Permission.DELETE);
             };
         }
 
@@ -209,13 +194,29 @@ public final class MountsApi {
                 return refusal(
                         MountError.MOUNT_ERROR_READ_ONLY, "an earlier state cannot change; mount the present one");
             }
-            MountResponse.Builder described =
-                    request.hasOpenSession() ? describe(mounts).toBuilder() : MountResponse.newBuilder();
+            if (request.hasBatch()) {
+                return mounts.exclusive().apply(request, holder(), body);
+            }
+            MountResponse.Builder described = request.hasOpenSession() || request.hasOpenExclusive()
+                    ? describe(mounts).toBuilder()
+                    : MountResponse.newBuilder();
             if (described.getError() != MountError.MOUNT_ERROR_UNSPECIFIED) {
                 return described.build();
             }
-            MountResponse response = mounts.change(withOwnRequestId(), holder(), body);
+            MountResponse response = mounts.change(withUser(withOwnRequestId()), holder(), body);
             return response.hasInfo() ? described.mergeFrom(response).build() : response;
+        }
+
+        /** Adds the part of a holder's name that its sender cannot choose. */
+        private MountRequest withUser(MountRequest call) {
+            if (!call.hasOpenExclusive()) {
+                return call;
+            }
+            MountRequest.Builder named = call.toBuilder();
+            named.getOpenExclusiveBuilder()
+                    .setHolderName(call.getOpenExclusive().getHolderName() + " (user '"
+                            + exchange.authorizer().principal().name() + "')");
+            return named.build();
         }
 
         /** Keeps a sender from getting or displacing the results of others. */

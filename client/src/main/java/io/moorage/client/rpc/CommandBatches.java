@@ -5,8 +5,11 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Answer;
+import io.moorage.protocol.v1.Call;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Result;
+import io.moorage.protocol.v1.SubmitRequest;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.ObjIntConsumer;
@@ -45,10 +48,7 @@ public final class CommandBatches {
         List<ClientSession.Request> requests =
                 built.stream().map(each -> session.begin()).toList();
         try {
-            VolumeRef serving = built.stream().allMatch(Redirects::mayFollow)
-                    ? calls.redirects().current(volume)
-                    : volume;
-            BitSet applied = attempt(serving.group(), built, requests);
+            BitSet applied = attempt(servingGroup(volume, built), built, requests);
             for (int i = applied.nextClearBit(0); i < built.size(); i = applied.nextClearBit(i + 1)) {
                 try {
                     calls.submit(volume.group(), built.get(i), requests.get(i), effective);
@@ -59,6 +59,40 @@ public final class CommandBatches {
         } finally {
             requests.forEach(ClientSession.Request::close);
         }
+    }
+
+    /**
+     * Makes one attempt of each of some commands that may be repeated without a request id. The leader usually applies them in order.
+     *
+     * @return the results that have arrived. The other commands may still be applied
+     */
+    public List<Result> attemptOnce(VolumeRef volume, List<Command.Builder> commands) {
+        List<Command> built = commands.stream()
+                .map(each -> each.setVolumeId(volume.id()).build())
+                .toList();
+        GroupId group = servingGroup(volume, built);
+        List<Call.Builder> submissions = built.stream()
+                .map(command -> Call.newBuilder()
+                        .setSubmit(SubmitRequest.newBuilder()
+                                .setGroupId(group.toBytes())
+                                .setCommand(command)))
+                .toList();
+        List<Result> results = new ArrayList<>();
+        for (Supplier<Answer> answer : calls.attemptAll(group, submissions)) {
+            try {
+                results.add(answer.get().getSubmit().getResult());
+                calls.sawVersion(group, results.get(results.size() - 1).getVersion());
+            } catch (CallFailure e) {
+                // The caller repeats the command, and gets the reason then.
+            }
+        }
+        return results;
+    }
+
+    private GroupId servingGroup(VolumeRef volume, List<Command> commands) {
+        return commands.stream().allMatch(Redirects::mayFollow)
+                ? calls.redirects().current(volume).group()
+                : volume.group();
     }
 
     /** Makes one attempt of each command, and returns the indexes of those that succeeded. */

@@ -101,7 +101,10 @@ public final class Redirects {
             case PUT -> namesGroups(command.getPut().getContent().getStored());
             case APPEND -> namesGroups(command.getAppend().getContent().getStored());
             case JOIN_EXTENTS -> namesGroups(command.getJoinExtents().getJoined());
-            case MOUNT -> namesGroups(command.getMount().getContent().getStored());
+            case MOUNT ->
+                namesGroups(command.getMount().getContent().getStored())
+                        && command.getMount().getStepsList().stream()
+                                .allMatch(step -> namesGroups(step.getContent().getStored()));
             case COMPACT_FILE ->
                 namesGroups(command.getCompactFile().getContent().getStored());
             default -> true;

@@ -69,6 +69,42 @@ public final class ContentWriter {
         }
     }
 
+    /** Extents that no entry names yet. Closing discards them, unless they are kept. */
+    public final class Uploaded implements AutoCloseable {
+        private final ContentUpload upload;
+        private final Deduplication deduplication;
+        private Content content = Content.getDefaultInstance();
+        private int permits;
+
+        private Uploaded(ContentUpload upload, Deduplication deduplication) {
+            this.upload = upload;
+            this.deduplication = deduplication;
+        }
+
+        public Content content() {
+            return content;
+        }
+
+        /** For extents that a command names, or may do so. */
+        public void keep() {
+            upload.keep();
+        }
+
+        @Override
+        public void close() {
+            try (upload) {
+                deduplication.close();
+            } finally {
+                releasePermits();
+            }
+        }
+
+        private void releasePermits() {
+            uploads.release(permits);
+            permits = 0;
+        }
+    }
+
     /** How a body that is not deduplicated is cut into extents. */
     public enum Cutting {
         /** See {@link ContentWriter#extentBytes}. */
@@ -124,6 +160,18 @@ public final class ContentWriter {
         return writeExtents(volume, part, body, length, options, commit);
     }
 
+    /** Stores a body as extents, for a caller that commits several bodies together. */
+    public Uploaded upload(VolumeRef volume, FilePart part, InputStream stream, long length) throws IOException {
+        try {
+            Uploaded stored = upload(volume, part, new BodyBuffer(stream, length), length, CallOptions.DEFAULT);
+            // The buffer is gone, and the caller's next body would wait for this one.
+            stored.releasePermits();
+            return stored;
+        } catch (MoorageException e) {
+            throw explain(e, volume, CallOptions.DEFAULT);
+        }
+    }
+
     private <T> T writeExtents(
             VolumeRef volume,
             FilePart part,
@@ -131,6 +179,15 @@ public final class ContentWriter {
             long length,
             CallOptions options,
             Function<Content, T> commit)
+            throws IOException {
+        try (Uploaded stored = upload(volume, part, body, length, options)) {
+            return stored.upload.commit(() -> commit.apply(stored.content));
+        } catch (MoorageException e) {
+            throw explain(e, volume, options);
+        }
+    }
+
+    private Uploaded upload(VolumeRef volume, FilePart part, BodyBuffer body, long length, CallOptions options)
             throws IOException {
         Volume state = placement.describe(volume, options);
         // A policy takes effect in store format 7, which gives it a revision.
@@ -142,20 +199,22 @@ public final class ContentWriter {
                 && part.keyName().isEmpty();
         int chunkerBytes = isChunked ? (int) Math.min(body.remaining(), Chunker.BUFFER_BYTES) : 0;
         int permits = Math.min(Math.max(1, maxUploads / 4), 1 + chunkerBytes / UPLOAD_BYTES);
+        ContentUpload upload = new ContentUpload(
+                calls,
+                options,
+                policy,
+                state.getFormRevision(),
+                channels::clusterKeys,
+                () -> startRun(placement.choose(volume, options), options));
+        Uploaded stored = new Uploaded(
+                upload, new Deduplication(volume, calls, new ExtentCalls(channels, directory), pins, options));
         acquire(permits, options.deadline());
-        try (ContentUpload upload = new ContentUpload(
-                        calls,
-                        options,
-                        policy,
-                        state.getFormRevision(),
-                        channels::clusterKeys,
-                        () -> startRun(placement.choose(volume, options), options));
-                Deduplication deduplication =
-                        new Deduplication(volume, calls, new ExtentCalls(channels, directory), pins, options)) {
+        stored.permits = permits;
+        try {
             ExtentList.Builder extents = ExtentList.newBuilder();
             if (isChunked) {
                 extents.addAllExtents(
-                        deduplication.write(new Chunker(policy.getChunkKey()), body, part.position(), upload));
+                        stored.deduplication.write(new Chunker(policy.getChunkKey()), body, part.position(), upload));
             }
             while (!body.endsAfter(0)) {
                 if (extents.getExtentsCount() == StoreLimits.MAX_EXTENTS) {
@@ -176,27 +235,32 @@ public final class ContentWriter {
                         : extentBytes(length < 0 ? body.consumed() : length);
                 extents.addExtents(upload.write(body, maxBytes, part.keyName()));
             }
-            extents.setOpenedAtMs(upload.finish());
-            return upload.commit(
-                    () -> commit.apply(Content.newBuilder().setStored(extents).build()));
-        } catch (MoorageException e) {
-            if (e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE) {
-                directory.refresh();
-                if (!e.mayHaveTakenEffect()) {
-                    directory.checkUnlockable(volume.group());
-                }
-            }
-            if (e.code() == ErrorCode.ERROR_CODE_DISK_FULL && placement.hasRoom(volume, options)) {
-                throw MoorageException.retryable(
-                        ErrorCode.ERROR_CODE_UNAVAILABLE,
-                        "the disks that were to store the content are full, others are not: try again ("
-                                + e.getMessage() + ")",
-                        Duration.ofSeconds(1));
-            }
-            throw e;
+            stored.content = Content.newBuilder()
+                    .setStored(extents.setOpenedAtMs(upload.finish()))
+                    .build();
+            return stored;
         } finally {
-            uploads.release(permits);
+            if (!stored.content.hasStored()) {
+                stored.close();
+            }
         }
+    }
+
+    private MoorageException explain(MoorageException e, VolumeRef volume, CallOptions options) {
+        if (e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE) {
+            directory.refresh();
+            if (!e.mayHaveTakenEffect()) {
+                directory.checkUnlockable(volume.group());
+            }
+        }
+        if (e.code() == ErrorCode.ERROR_CODE_DISK_FULL && placement.hasRoom(volume, options)) {
+            return MoorageException.retryable(
+                    ErrorCode.ERROR_CODE_UNAVAILABLE,
+                    "the disks that were to store the content are full, others are not: try again (" + e.getMessage()
+                            + ")",
+                    Duration.ofSeconds(1));
+        }
+        return e;
     }
 
     /** Consumes the next pieces that have only zeros, up to the length of a hole. Returns their length. */

@@ -27,6 +27,8 @@ import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ListVersionsRequest;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.ListVolumesResponse;
+import io.moorage.protocol.v1.MountCommand;
+import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.ReadConcern;
 import io.moorage.protocol.v1.ReadContentsRequest;
 import io.moorage.protocol.v1.ReadContentsResponse;
@@ -161,10 +163,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                 command.getImportRecords().hasNext()
                         && !command.getImportRecords().getSealed();
             case TRANSACT -> takesSpace(command.getTransact());
-            case MOUNT ->
-                command.getMount().hasContent()
-                        || command.getMount().getCall().hasCreate()
-                        || command.getMount().getCall().getWrite().getFields().hasSetAttribute();
+            case MOUNT -> takesSpace(command.getMount());
             case COMPACT_FILE -> command.getCompactFile().hasContent();
             default -> false;
         };
@@ -178,7 +177,20 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                 || command.getPut().getContent().hasInline()
                 || command.getAppend().getContent().hasInline()
                 || command.getMount().getContent().hasInline()
+                || command.getMount().getStepsList().stream()
+                        .anyMatch(step -> step.getContent().hasInline())
                 || command.getCompactFile().getContent().hasInline();
+    }
+
+    private static boolean takesSpace(MountCommand mount) {
+        MountRequest call = mount.getCall();
+        return mount.hasContent()
+                || call.hasCreate()
+                || call.hasCreateUnnamed()
+                || call.hasLink()
+                || call.hasCopy()
+                || call.getWrite().getFields().hasSetAttribute()
+                || mount.getStepsList().stream().anyMatch(StoreServiceImpl::takesSpace);
     }
 
     private static boolean takesSpace(Transact transact) {

@@ -50,6 +50,8 @@ final class ApplyContext {
     long version;
     /** Whether this command may name hidden keys. */
     boolean hidden;
+    /** The time of the step of an exclusive mount that is being applied; else 0. */
+    long deferredTimeMs;
 
     private final long term;
     private final long index;
@@ -65,6 +67,7 @@ final class ApplyContext {
     final FileTree tree;
     final TreeBuild treeBuild;
     final RangeLocks locks;
+    final Exclusions exclusions;
     private final RangeWrites rangeWrites;
     private final MountOperations mounts;
     private final HeldExtents heldExtents;
@@ -117,6 +120,7 @@ final class ApplyContext {
         this.tree = new FileTree(this, entries);
         this.treeBuild = new TreeBuild(this, entries);
         this.locks = new RangeLocks(this);
+        this.exclusions = new Exclusions(this);
         this.rangeWrites = new RangeWrites(this, entries);
         this.mounts = new MountOperations(this, entries, trees, rangeWrites);
     }
@@ -129,6 +133,7 @@ final class ApplyContext {
     /** @param ordinal of the command in the log entry */
     void beginCommand(int ordinal) {
         version = Versions.of(index + indexOffset, ordinal);
+        deferredTimeMs = 0;
     }
 
     /** Makes the versions of all log entries greater than one of another group, from the present command on. */
@@ -145,6 +150,7 @@ final class ApplyContext {
             CommandValidator.checkKeyName(command);
         }
         largeRestore.checkAllowed(command);
+        exclusions.check(command);
         tree.beginCommand(command);
         Result.Builder result = Result.newBuilder();
         switch (command.getOperationCase()) {
@@ -257,6 +263,11 @@ final class ApplyContext {
         }
         tree.settle();
         return result;
+    }
+
+    /** Returns the time that files get from the present command. An exclusive mount has shown its own times already. */
+    long fileTimeMs() {
+        return deferredTimeMs == 0 ? timeMs : deferredTimeMs;
     }
 
     /** Returns the store format that the present command must write. */

@@ -112,6 +112,24 @@ final class ExtentPages {
         }
     }
 
+    /** Returns the first position from an offset on that is in a hole, or that is not; -1 if there is none. */
+    static long seek(KeyValueReader reader, long volume, List<Extent> items, long offset, boolean toHole) {
+        long position = 0;
+        for (Extent item : items) {
+            long length = ExtentLists.length(item);
+            long allocated = ExtentLists.allocatedBytes(List.of(item));
+            if (position + length > offset && (toHole ? allocated < length : allocated > 0)) {
+                long from = Math.max(0, offset - position);
+                long found = item.hasPage() ? seek(reader, volume, items(reader, volume, item), from, toHole) : from;
+                if (found >= 0) {
+                    return position + found;
+                }
+            }
+            position += length;
+        }
+        return -1;
+    }
+
     /** Returns all extents and pages of a list, each page after its items. */
     static List<Extent> withItems(KeyValueReader reader, long volume, List<Extent> items) {
         List<Extent> all = new ArrayList<>(items.size());

@@ -38,12 +38,18 @@ final class FileIndex {
     static long claim(Transaction transaction, VolumeState volume, String key, long wanted) {
         long id = wanted;
         if (id <= TreePaths.ROOT_ID || id >= volume.tree.getNextFileId() || keyOf(transaction, volume.id, id) != null) {
-            id = volume.tree.getNextFileId();
-            volume.tree.setNextFileId(id + 1);
-            volume.dirty = true;
+            id = reserve(volume, 1);
         }
         transaction.put(Family.DATA, Keys.file(volume.id, id), Keys.utf8(key));
         return id;
+    }
+
+    /** Returns the first of some ids that no file has had, and that only {@link #claim} gives out. */
+    static long reserve(VolumeState volume, int count) {
+        long first = volume.tree.getNextFileId();
+        volume.tree.setNextFileId(first + count);
+        volume.dirty = true;
+        return first;
     }
 
     static void remove(Transaction transaction, long volume, String key, Entry entry) {

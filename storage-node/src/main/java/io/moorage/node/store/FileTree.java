@@ -182,7 +182,8 @@ final class FileTree {
             return withoutId(now);
         }
         FileFields.complete(fields, now);
-        if (cause.kind() == ChangeKind.CHANGE_KIND_RENAMED_TO && now.hasPosix()) {
+        boolean isDeferredCreation = context.deferredTimeMs != 0 && old == null && cause.equals(Cause.PUT);
+        if (isDeferredCreation || (cause.kind() == ChangeKind.CHANGE_KIND_RENAMED_TO && now.hasPosix())) {
             fields.setFileId(FileIndex.claim(context.transaction, volume, key, fields.getFileId()));
         } else {
             boolean isReserved = writer == Writer.RESTORE
@@ -194,7 +195,7 @@ final class FileTree {
                 fields.setFileId(
                         staysTheFile ? former.getFileId() : FileIndex.claim(context.transaction, volume, key, 0));
             }
-            fields.setChanged(FileFields.time(context.timeMs));
+            fields.setChanged(FileFields.time(context.fileTimeMs()));
         }
         return now.toBuilder()
                 .setPosix(fields)
@@ -363,7 +364,7 @@ final class FileTree {
         if ((writer == Writer.CLIENT || writer == Writer.MOUNT)
                 && !changes.child.equals(key)
                 && old.getVersion() != context.version) {
-            FileFields.touch(next, context.timeMs);
+            FileFields.touch(next, context.fileTimeMs());
         }
         if (!next.build().equals(old)) {
             entries.amend(volume, storedKey, old, next.build());

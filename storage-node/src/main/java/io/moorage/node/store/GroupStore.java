@@ -62,7 +62,7 @@ public final class GroupStore implements AutoCloseable {
     public static final int FIRST_FORMAT = 2;
 
     /** The newest format that this build supports. */
-    public static final int NEWEST_FORMAT = 12;
+    public static final int NEWEST_FORMAT = 13;
 
     /** Hashes of this many log entries are kept for comparison with the leader's. */
     private static final int MAX_RECENT_HASHES = 1024;

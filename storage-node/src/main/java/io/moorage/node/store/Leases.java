@@ -12,6 +12,7 @@ import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Exclusion;
 import io.moorage.protocol.v1.ExpireLeases;
 import io.moorage.protocol.v1.GrantLease;
 import io.moorage.protocol.v1.KeepLeaseAlive;
@@ -21,9 +22,12 @@ import io.moorage.protocol.v1.RevokeLease;
 import io.moorage.protocol.v1.SweepResult;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -49,6 +53,8 @@ final class Leases {
 
     private final Map<Id, Lease> leases = new HashMap<>();
     private final TreeSet<Due> due = new TreeSet<>();
+    /** The exclusive sessions by volume and held directory. */
+    private final Map<Long, NavigableMap<String, Lease>> exclusive = new HashMap<>();
 
     static Leases load(KeyValueReader store, Volumes volumes) {
         Leases leases = new Leases();
@@ -99,6 +105,20 @@ final class Leases {
                         && lease.getHolder().equals(holder)
                 ? lease
                 : null;
+    }
+
+    /** Returns the exclusive sessions of a volume by their directories, also expired ones that have not been ended yet. */
+    NavigableMap<String, Lease> exclusive(long volume) {
+        return exclusive.getOrDefault(volume, Collections.emptyNavigableMap());
+    }
+
+    void setExclusion(ApplyContext context, VolumeState volume, long session, Exclusion exclusion) {
+        put(
+                context.transaction,
+                volume.id,
+                leases.get(new Id(volume.id, session)).toBuilder()
+                        .setExclusion(exclusion)
+                        .build());
     }
 
     void renew(ApplyContext context, VolumeState volume, Lease session) {
@@ -167,7 +187,7 @@ final class Leases {
             VolumeState volume = context.volumes.byId(first.volume());
             Invariant.check(volume != null, "a lease of a volume that is not there");
             Lease lease = leases.get(new Id(first.volume(), first.id()));
-            if (volume.isBeingRestored()) {
+            if (volume.isBeingRestored() || context.exclusions.holdsKeyOf(volume, lease)) {
                 // Its keys cannot be deleted now.
                 put(context.transaction, volume.id, renewed(context, lease));
             } else {
@@ -275,12 +295,21 @@ final class Leases {
     private void add(long volume, Lease lease) {
         leases.put(new Id(volume, lease.getId()), lease);
         due.add(new Due(lease.getExpiresAtMs(), volume, lease.getId()));
+        if (lease.hasExclusion()) {
+            exclusive
+                    .computeIfAbsent(volume, id -> new TreeMap<>())
+                    .put(lease.getExclusion().getRoot(), lease);
+        }
     }
 
     private void remove(long volume, long id) {
         Lease known = leases.remove(new Id(volume, id));
         if (known != null) {
             due.remove(new Due(known.getExpiresAtMs(), volume, id));
+            if (known.hasExclusion()) {
+                exclusive.get(volume).remove(known.getExclusion().getRoot());
+                exclusive.remove(volume, Map.of());
+            }
         }
     }
 }

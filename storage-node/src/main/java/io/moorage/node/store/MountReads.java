@@ -19,6 +19,7 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.FileRef;
+import io.moorage.protocol.v1.Lease;
 import io.moorage.protocol.v1.ListCall;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountInfo;
@@ -28,6 +29,7 @@ import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.ReadCall;
 import io.moorage.protocol.v1.ReadTreeRequest;
 import io.moorage.protocol.v1.ReadTreeResponse;
+import io.moorage.protocol.v1.SeekCall;
 import io.moorage.protocol.v1.TestLockCall;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeUsage;
@@ -95,6 +97,7 @@ final class MountReads {
                 case FRAGMENTS ->
                     anyFile(request.getFragments().getFile().getId())
                             .ifPresent(entry -> read(entry, request.getFragments(), StoreLimits.MAX_EXTENT_BYTES));
+                case EXCLUSIONS -> listExclusions();
                 case QUERY_NOT_SET -> throw Refusal.invalid("this node does not know this kind of query; upgrade it");
             }
             return answer;
@@ -121,6 +124,7 @@ final class MountReads {
                 response.setFile(files.describe(file))
                         .setLength(answer.getEntry().getSize());
             }
+            case SEEK -> seek(call.getSeek(), response);
             case TEST_LOCK -> testLock(call, response);
             default -> throw Refusal.invalid("the call is no read that this node knows; upgrade it");
         }
@@ -211,6 +215,8 @@ final class MountReads {
                 MountedFile file = files.describe(new Found(child, entry)).build();
                 response.addFiles(file);
                 bytes += file.getSerializedSize();
+            } else {
+                response.setHidesKeys(true);
             }
             if (step.isPresent()
                     && (response.getFilesCount() == list.getLimit()
@@ -257,6 +263,34 @@ final class MountReads {
             carried += extent.getInline() ? extent.getLength() : 0;
             if (extent.getInline() && carried <= StoreLimits.MAX_CARRIED_BYTES) {
                 answer.addInlineBytes(inlineBytes(extent));
+            }
+        }
+    }
+
+    private void seek(SeekCall seek, MountResponse.Builder response) {
+        Found file = files.byRef(seek.getFile());
+        MountedFiles.checkRegular(file);
+        long size = file.entry().getSize();
+        long found = ExtentPages.seek(
+                reader, volume.getId(), file.entry().getExtentsList(), seek.getOffset(), seek.getToHole());
+        if (seek.getOffset() < 0 || seek.getOffset() >= size || (found < 0 && !seek.getToHole())) {
+            throw new MountRefusal(MountError.MOUNT_ERROR_PAST_END, "the file has no bytes from that offset on");
+        }
+        response.setFile(files.describe(file)).setLength(found < 0 ? size : found);
+    }
+
+    private void listExclusions() {
+        long id = volume.getId();
+        long leaseMs =
+                GroupStore.Position.parse(reader.get(Family.META, Keys.APPLIED)).leaseMs();
+        try (Cursor cursor = reader.range(Family.LEASES, Keys.from(id), Keys.to(id))) {
+            while (cursor.valid()) {
+                Lease lease = Invariant.parse("a lease", Lease.parser(), cursor.value());
+                if (lease.hasExclusion()) {
+                    long remainingMs = lease.getExpiresAtMs() - leaseMs;
+                    answer.addSessions(lease.toBuilder().clearHolder().setRemainingMs(Math.max(0, remainingMs)));
+                }
+                cursor.seek(Keys.lease(id, lease.getId() + 1));
             }
         }
     }

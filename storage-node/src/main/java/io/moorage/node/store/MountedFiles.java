@@ -242,6 +242,13 @@ final class MountedFiles {
                 .setAllocatedBytes(ExtentLists.allocatedBytes(entry.getExtentsList()))
                 .setVersion(entry.getVersion())
                 .setUnlinked(file.isUnlinked());
+        if (call.hasLookup() || call.hasStat() || call.hasList()) {
+            // The results of changes belong to the store format.
+            described
+                    .setHasKey(
+                            !EntryEncryption.keyName(entry.getAttributesList()).isEmpty())
+                    .setUnreadable(EntryEncryption.isSealed(entry.getAttributesList()));
+        }
         if (FileModes.type(fields) == FileModes.LINK
                 && entry.getExtentsCount() == 1
                 && entry.getExtents(0).getInline()) {

@@ -15,15 +15,18 @@ import io.moorage.protocol.ExtentLists;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CompactFile;
 import io.moorage.protocol.v1.Content;
+import io.moorage.protocol.v1.CopyCall;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.MountCommand;
 import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 
@@ -47,35 +50,93 @@ final class RangeWrites {
     /** Stands for the inline content of the command until its parts are stored. No value of a command has this number. */
     private static final int UNSTORED_ID = StoreLimits.INLINE_IDS - 1;
 
+    private static final int MAX_COPIED_EXTENTS = 4096;
+
+    /**
+     * A write that nothing but the quota can refuse any more.
+     *
+     * @param growth in bytes, for the quota
+     * @param change carries it out, and returns the entry after it
+     */
+    record Plan(Found file, long growth, Supplier<Entry> change) {}
+
     private final ApplyContext context;
     private final CurrentEntries entries;
+
+    /** The inline extents that the command of a version has stored, for all its files. */
+    private int inlineExtents;
+
+    private long countedVersion;
 
     RangeWrites(ApplyContext context, CurrentEntries entries) {
         this.context = context;
         this.entries = entries;
     }
 
-    /** Returns the entry after the write. One that changes only fields keeps the version. */
-    Entry write(VolumeState volume, Found file, MountCommand command) {
+    /** Checks a write, and changes nothing. One that changes only fields keeps the version. */
+    Plan plan(VolumeState volume, Found file, MountCommand command) {
+        return plan(
+                volume,
+                file,
+                command.getCall().getWrite(),
+                () -> new Splice(volume, file.entry(), command.getContent(), command.getKeyName()));
+    }
+
+    /** Checks a copy, and sets its length in the response. */
+    Plan planCopy(VolumeState volume, Found source, Found target, CopyCall copy, MountResponse.Builder response) {
+        MountedFiles.checkRegular(source);
+        MountedFiles.checkRegular(target);
+        if (!EntryEncryption.keyName(source.entry().getAttributesList())
+                .equals(EntryEncryption.keyName(target.entry().getAttributesList()))) {
+            throw new MountRefusal(MountError.MOUNT_ERROR_NOT_SHAREABLE, "the files are encrypted differently");
+        }
+        long from = copy.getFromOffset();
+        long wanted = Math.min(copy.getLength(), source.entry().getSize() - from);
+        if (wanted <= 0) {
+            return new Plan(target, 0, target::entry);
+        }
+        Entry opened = open(volume, source.entry(), ImmutableRangeSet.of(ExtentPages.around(from, wanted)));
+        List<Extent> range = ExtentLists.cut(opened.getExtentsList(), from, wanted);
+        List<Extent> shared = range.subList(0, Math.min(range.size(), MAX_COPIED_EXTENTS));
+        if (ExtentLists.count(target.entry().getExtentsList()) + shared.size() > StoreLimits.MAX_EXTENTS / 2) {
+            throw new MountRefusal(MountError.MOUNT_ERROR_NOT_SHAREABLE, "the target would have too many extents");
+        }
+        WriteCall.Builder write = WriteCall.newBuilder();
+        write.addRangesBuilder().setOffset(copy.getToOffset()).setLength(ExtentLists.length(shared));
+        if (copy.hasModified()) {
+            write.getFieldsBuilder().setModified(copy.getModified());
+        }
+        Plan plan = plan(volume, target, write.build(), () -> new Splice(volume, target.entry(), shared));
+        response.setLength(ExtentLists.length(shared));
+        return new Plan(target, plan.growth, () -> {
+            context.clones.take(volume, source.storedKey());
+            return plan.change.get();
+        });
+    }
+
+    private Plan plan(VolumeState volume, Found file, WriteCall call, Supplier<Splice> content) {
         Entry old = file.entry();
-        WriteCall write = resolve(command.getCall().getWrite(), old);
+        WriteCall write = resolve(call, old);
         Entry.Builder next = old.toBuilder().clearImplied();
         if (write.hasTruncateTo() || write.getRangesCount() > 0) {
             MountedFiles.checkRegular(file);
-            FileFields.touch(next, context.timeMs);
+            FileFields.touch(next, context.fileTimeMs());
         }
-        FileFields.change(next, write.getFields(), context.timeMs, context.format());
+        FileFields.change(next, write.getFields(), context.fileTimeMs(), context.format());
         long kept = write.hasTruncateTo() ? write.getTruncateTo() : old.getSize();
         List<WriteRange> ranges = write.getAppend()
                 ? List.of(write.getRanges(0).toBuilder().setOffset(kept).build())
                 : write.getRangesList();
         long size = sizeAfter(kept, ranges);
         if (size == old.getSize() && kept == size && ranges.stream().allMatch(range -> range.getLength() == 0)) {
-            return entries.amend(volume, file.storedKey(), old, next.build());
+            return new Plan(file, 0, () -> entries.amend(volume, file.storedKey(), old, next.build()));
         }
-        volume.checkQuota(0, size - old.getSize());
+        if (context.deferredTimeMs == 0) {
+            // Which refusal comes first belongs to the store format. Deferred writes need room only for their sum.
+            volume.checkQuota(0, size - old.getSize());
+        }
         entries.checkReplaceable(volume, file.storedKey(), file.key(), old);
-        Splice splice = new Splice(volume, old, command.getContent(), command.getKeyName());
+        Splice splice = content.get();
         RangeSet<Long> touched = TreeRangeSet.create();
         if (kept != old.getSize() || size > kept) {
             touched.add(ExtentPages.around(Math.min(kept, old.getSize()), 0));
@@ -83,15 +144,20 @@ final class RangeWrites {
         ranges.forEach(range -> touched.add(ExtentPages.around(range.getOffset(), range.getLength())));
         List<Extent> opened = open(volume, old, touched).getExtentsList();
         List<Extent> base = kept < old.getSize() ? ExtentLists.cut(opened, 0, kept) : opened;
-        List<Extent> extents = splice.store(fresh -> overwrite(base, size, ranges, fresh));
+        Supplier<List<Extent>> arranged = splice.arrange(fresh -> overwrite(base, size, ranges, fresh));
+        return new Plan(
+                file, size - old.getSize(), () -> replace(volume, file, next.setSize(size), arranged.get(), splice));
+    }
+
+    private Entry replace(VolumeState volume, Found file, Entry.Builder next, List<Extent> extents, Splice splice) {
         EntryOperations.noteChangedBytes(next, context.format());
         next.setVersion(context.version)
                 .setModifiedAtMs(context.timeMs)
-                .setSize(size)
                 .clearLock()
                 .clearExtents()
                 .addAllExtents(extents);
-        Entry stored = entries.replaceKeepingReferences(volume, file.storedKey(), old, next.build(), Cause.PUT);
+        Entry stored =
+                entries.replaceKeepingReferences(volume, file.storedKey(), file.entry(), next.build(), Cause.PUT);
         splice.countReferences(extents);
         if (ExtentLists.count(extents) >= MIN_FRAGMENTS
                 || extents.stream()
@@ -173,7 +239,8 @@ final class RangeWrites {
                 old,
                 ImmutableRangeSet.of(
                         ExtentPages.around(compact.getOffset(), ExtentLists.length(compact.getExtentsList()))));
-        List<Extent> extents = splice.store(fresh -> replaceUnchanged(opened, compact, fresh));
+        List<Extent> extents = splice.arrange(fresh -> replaceUnchanged(opened, compact, fresh))
+                .get();
         entries.rewrite(
                 volume,
                 Keys.utf8(key),
@@ -241,7 +308,15 @@ final class RangeWrites {
         /** Each has one reference: the extents of the old entry, and those that the command has added. */
         private final List<Extent> referenced;
 
+        /** Extents of another file, instead of content. */
+        private List<Extent> shared = List.of();
+
         private int rejoinedBytes;
+
+        Splice(VolumeState volume, Entry old, List<Extent> shared) {
+            this(volume, old, Content.getDefaultInstance(), "");
+            this.shared = shared;
+        }
 
         /** @throws Refusal if the content cannot be used */
         Splice(VolumeState volume, Entry old, Content content, String keyName) {
@@ -261,12 +336,15 @@ final class RangeWrites {
         }
 
         /**
-         * Stores the content, and returns the new extents of the file.
+         * Returns the action that stores the content, and returns the new extents of the file.
          *
          * @param arrangement makes them of the extents of the content; it is called before the first change too, to count them
          * @throws Refusal CONFLICT if they are too many
          */
-        List<Extent> store(UnaryOperator<List<Extent>> arrangement) {
+        Supplier<List<Extent>> arrange(UnaryOperator<List<Extent>> arrangement) {
+            if (!shared.isEmpty()) {
+                return () -> arrangement.apply(shared);
+            }
             Extent unstored = Extent.newBuilder()
                     .setInline(true)
                     .setIdHigh(context.version)
@@ -282,20 +360,23 @@ final class RangeWrites {
                         "the file would have " + count + " extents, and at most " + StoreLimits.MAX_EXTENTS
                                 + " are allowed; try again when it has been compacted");
             }
-            if (!content.hasStored()) {
-                return storeInline(planned);
-            }
+            return () -> content.hasStored() ? arrangement.apply(addUploaded()) : storeInline(planned);
+        }
+
+        private List<Extent> addUploaded() {
             List<Extent> named = new ArrayList<>();
             content.getStored()
                     .getExtentsList()
                     .forEach(extent -> named.add(entries.references().addUploaded(volume, extent)));
             referenced.addAll(named);
-            return arrangement.apply(named);
+            return named;
         }
 
         private List<Extent> storeInline(List<Extent> planned) {
             List<Extent> result = new ArrayList<>(planned.size());
             Entry.Builder added = Entry.newBuilder();
+            inlineExtents = countedVersion == context.version ? inlineExtents : 0;
+            countedVersion = context.version;
             int next = 0;
             while (next < planned.size()) {
                 Extent extent = planned.get(next++);
@@ -310,7 +391,7 @@ final class RangeWrites {
                 while (next < planned.size() && canJoin(bytes, planned.get(next))) {
                     bytes = bytes.concat(bytesOf(planned.get(next++)));
                 }
-                entries.references().addInline(volume, bytes, added.getExtentsCount(), true, added);
+                entries.references().addInline(volume, bytes, inlineExtents++, true, added);
                 result.add(added.getExtents(added.getExtentsCount() - 1));
             }
             referenced.addAll(added.getExtentsList());

@@ -71,7 +71,9 @@ final class ReplicationOperations {
             // A session outlasts a time without writes, so that its mount loses neither locks nor open files.
             case MOUNT ->
                 !command.getMount().getCall().hasRenewSession()
-                        && !command.getMount().getCall().hasCloseSession();
+                        && !command.getMount().getCall().hasCloseSession()
+                        && !(command.getMount().getCall().hasBatch()
+                                && command.getMount().getStepsCount() == 0);
             case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, SET_CLOSED, OPERATION_NOT_SET -> false;
         };
     }

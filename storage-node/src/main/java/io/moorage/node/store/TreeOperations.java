@@ -110,6 +110,33 @@ final class TreeOperations {
         return entries.replace(volume, to, target, moved, Cause.renamedFrom(from));
     }
 
+    /** Moves two files or directories of a mountable volume without versioning at once, so that each may take the keys of the other. */
+    void exchange(VolumeState volume, String first, String firstTo, String second, String secondTo) {
+        record Move(KeyedEntry source, byte[] to) {}
+        List<Move> moves = new ArrayList<>();
+        for (List<String> keys : List.of(List.of(first, firstTo), List.of(second, secondTo))) {
+            byte[] from = Keys.utf8(keys.get(0));
+            List<KeyedEntry> sources = keys.get(0).endsWith("/")
+                    ? below(volume, from, StoreLimits.MAX_TREE_ENTRIES, 0)
+                    : List.of(new KeyedEntry(from, context.currentEntry(volume.id, from)));
+            for (KeyedEntry source : sources) {
+                entries.checkReplaceable(volume, source.key, Keys.text(source.key), source.entry);
+                moves.add(new Move(source, moved(source.key, keys.get(0), keys.get(1))));
+            }
+        }
+        moves.forEach(move -> entries.replaceKeepingReferences(
+                volume, move.source.key, move.source.entry, null, Cause.renamedTo(move.to)));
+        // Otherwise the tree would take a directory that arrives for the one that has left.
+        context.tree.settle();
+        for (Move move : moves) {
+            Entry moved = move.source.entry.toBuilder()
+                    .setVersion(context.version)
+                    .clearLock()
+                    .build();
+            entries.replace(volume, move.to, null, moved, Cause.renamedFrom(move.source.key));
+        }
+    }
+
     /** Returns by how many bytes a move grows the volume: versioning may keep the source and the old target. */
     private long growth(VolumeState volume, byte[] from, Entry source, byte[] to, Entry target) {
         return entries.growth(volume, to, target, source.getSize()) + entries.growth(volume, from, source, 0);

@@ -4,6 +4,7 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.command.CommandValidator;
+import io.moorage.node.store.command.MountValidator;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CurrentTermResponse;
@@ -119,7 +120,7 @@ public final class FormatUpgrade {
     /**
      * Checks, on the leader, that a command does not need a newer format than its group has.
      *
-     * @throws CallException UNAVAILABLE; GROUP_NOT_FOUND
+     * @throws CallException UNAVAILABLE, or INVALID_ARGUMENT for the newer calls of mounts; GROUP_NOT_FOUND
      */
     public void check(UUID group, Command command) {
         boolean isTooEarly = CommandValidator.requiredFormat(command)
@@ -130,7 +131,11 @@ public final class FormatUpgrade {
                             + "; remove that setting from all storage nodes"
                     : obstacles.getOrDefault(group, "its members have not all said yet which version they run")
                             + "; try again when all run this one";
-            throw CallException.refused(ErrorCode.ERROR_CODE_UNAVAILABLE, "the group is being upgraded: " + obstacle);
+            // A mount would wait without limit, although programs can do without these calls.
+            ErrorCode code = MountValidator.needsLinkFormat(command)
+                    ? ErrorCode.ERROR_CODE_INVALID_ARGUMENT
+                    : ErrorCode.ERROR_CODE_UNAVAILABLE;
+            throw CallException.refused(code, "the group is being upgraded: " + obstacle);
         }
     }
 }

@@ -170,6 +170,9 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
+        if (MountValidator.needsLinkFormat(command)) {
+            return StoreLimits.LINK_FORMAT;
+        }
         if (MountValidator.needsTreeFormat(command)) {
             return StoreLimits.TREE_FORMAT;
         }

@@ -4,20 +4,25 @@ import com.google.common.math.LongMath;
 import io.moorage.protocol.ExtentLists;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.TreePaths;
+import io.moorage.protocol.v1.BatchCall;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CompactFile;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.Copy;
+import io.moorage.protocol.v1.CopyCall;
+import io.moorage.protocol.v1.DeferredChange;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentList;
 import io.moorage.protocol.v1.FileTimestamp;
 import io.moorage.protocol.v1.GrantLease;
 import io.moorage.protocol.v1.MountCommand;
 import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.OpenExclusiveCall;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.RangeLock;
 import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
@@ -28,9 +33,22 @@ public final class MountValidator {
     /** Of the fields that a put brings along. */
     private static final int MAX_FIELDS_BYTES = 2 * StoreLimits.MAX_ATTRIBUTE_BYTES;
 
+    private static final int MAX_HOLDER_NAME_BYTES = 1024;
+
+    /** The end of the year 9999. */
+    private static final long MAX_TIME_MS = 253_402_300_799_999L;
+
     private static final int NANOS_PER_SECOND = 1_000_000_000;
 
     private MountValidator() {}
+
+    /** Whether a command is a call of a mount that store format 13 has added. */
+    public static boolean needsLinkFormat(Command command) {
+        return switch (command.getMount().getCall().getCallCase()) {
+            case OPEN_EXCLUSIVE, BATCH, LINK, CREATE_UNNAMED, EXCHANGE, COPY -> true;
+            default -> command.getMount().getEvicts();
+        };
+    }
 
     static boolean needsTreeFormat(Command command) {
         return command.hasMount()
@@ -91,19 +109,84 @@ public final class MountValidator {
         if (command.getHolder().isEmpty()) {
             throw Refusal.invalid("holder is missing");
         }
+        if (command.getEvicts() && !call.hasCloseSession()) {
+            throw Refusal.invalid("evicts is only for close_session");
+        }
         switch (call.getCallCase()) {
-            case OPEN_SESSION ->
-                CommandValidator.checkLease(GrantLease.newBuilder()
-                        .setTtlMs(Integer.toUnsignedLong(call.getOpenSession().getTtlMs()))
-                        .build());
+            case OPEN_SESSION -> checkTtl(call.getOpenSession().getTtlMs());
+            case OPEN_EXCLUSIVE -> {
+                checkTtl(call.getOpenExclusive().getTtlMs());
+                checkHolderName(call.getOpenExclusive());
+            }
+            case SET_LOCK -> checkLock(call.getSetLock().getLock());
+            case BATCH -> checkBatch(call.getBatch(), command.getStepsList());
+            case RENEW_SESSION, CLOSE_SESSION -> {}
+            default -> checkChange(command);
+        }
+    }
+
+    private static void checkTtl(int ttlMs) {
+        CommandValidator.checkLease(
+                GrantLease.newBuilder().setTtlMs(Integer.toUnsignedLong(ttlMs)).build());
+    }
+
+    private static void checkHolderName(OpenExclusiveCall call) {
+        if (call.getHolderName().isEmpty()
+                || call.getHolderNameBytes().size() > MAX_HOLDER_NAME_BYTES
+                || call.getHolderName().chars().anyMatch(Character::isISOControl)) {
+            throw Refusal.invalid("holder_name must have 1 to 512 bytes, and no control characters");
+        }
+    }
+
+    /** Checks a call that changes files, and that an exclusive mount may defer. */
+    private static void checkChange(MountCommand command) {
+        MountRequest call = command.getCall();
+        switch (call.getCallCase()) {
             case WRITE -> {
                 check(call.getWrite().getFields().getModified());
                 checkContent(command.getContent(), checkRanges(call.getWrite()), command.getKeyName());
             }
-            case SET_LOCK -> checkLock(call.getSetLock().getLock());
-            case RENEW_SESSION, CLOSE_SESSION, CREATE, REMOVE, MOVE, RELEASE -> {}
-            case DESCRIBE, LOOKUP, STAT, LIST, READ, POLL, TEST_LOCK, CALL_NOT_SET ->
-                throw Refusal.invalid("the call is no change that this version knows");
+            case COPY -> {
+                CopyCall copy = call.getCopy();
+                check(copy.getModified());
+                if (copy.getFromOffset() < 0 || copy.getToOffset() < 0 || copy.getLength() < 0) {
+                    throw Refusal.invalid("the offsets and the length of a copy must be below 2^63");
+                }
+            }
+            case CREATE, CREATE_UNNAMED, LINK, REMOVE, MOVE, EXCHANGE, RELEASE -> {}
+            default -> throw Refusal.invalid("the call is no change that this version knows");
+        }
+    }
+
+    private static void checkBatch(BatchCall batch, List<MountCommand> steps) {
+        if (batch.getChangesCount() == 0) {
+            return;
+        }
+        DeferredChange change = batch.getChanges(0);
+        if (batch.getChangesCount() > 1
+                || change.getFirst() <= 0
+                || change.getLast() < change.getFirst()
+                || change.getLast() - change.getFirst() > Integer.MAX_VALUE) {
+            throw Refusal.invalid("a command has one deferred change, whose numbers ascend from 1 on; this has "
+                    + change.getFirst() + " to " + change.getLast());
+        }
+        long writtenFiles = steps.stream()
+                .filter(step -> step.getCall().hasWrite())
+                .mapToLong(step -> step.getCall().getWrite().getFileId())
+                .distinct()
+                .count();
+        if (steps.isEmpty()
+                || steps.size() > StoreLimits.MAX_DEFERRED_WRITES
+                || (steps.size() > 1 && writtenFiles != steps.size())) {
+            throw Refusal.invalid("the change has " + steps.size() + " steps; it must have one, or write up to "
+                    + StoreLimits.MAX_DEFERRED_WRITES + " different files");
+        }
+        for (MountCommand step : steps) {
+            long timeMs = step.getCall().getTimeMs();
+            if (timeMs <= 0 || timeMs > MAX_TIME_MS) {
+                throw Refusal.invalid("time_ms is " + timeMs + "; set the clock of the machine to a time after 1970");
+            }
+            checkChange(step);
         }
     }
 

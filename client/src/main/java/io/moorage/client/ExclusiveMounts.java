@@ -1,0 +1,224 @@
+package io.moorage.client;
+
+import com.google.common.io.ByteStreams;
+import com.google.protobuf.ByteString;
+import io.moorage.client.form.BodyBuffer;
+import io.moorage.client.rpc.CommandBatches;
+import io.moorage.client.rpc.GroupCalls;
+import io.moorage.client.transfer.ContentWriter;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.BatchCall;
+import io.moorage.protocol.v1.CloseSessionCall;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.DeferredChange;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Lease;
+import io.moorage.protocol.v1.LogProgress;
+import io.moorage.protocol.v1.MountCommand;
+import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.ReadTreeRequest;
+import io.moorage.protocol.v1.Result;
+import io.moorage.protocol.v1.WriteCall;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Commits the batches of exclusive mounts, and lists and ends their sessions. Calls block. Thread-safe.
+ *
+ * <p>Each change of a batch becomes a command, and all are sent at once. The group ignores a change that is not the next one of its log,
+ * so their order on the way does not matter.
+ */
+@NullMarked
+public final class ExclusiveMounts {
+
+    /** An administrator is no holder, and commands need one. */
+    private static final ByteString NO_HOLDER = ByteString.copyFromUtf8("-");
+
+    private final VolumeMounts mounts;
+    private final VolumeRef volume;
+    private final GroupCalls calls;
+    private final ContentWriter writer;
+
+    ExclusiveMounts(VolumeMounts mounts, VolumeRef volume, GroupCalls calls, ContentWriter writer) {
+        this.mounts = mounts;
+        this.volume = volume;
+        this.calls = calls;
+        this.writer = writer;
+    }
+
+    /** Returns the sessions of the volume's exclusive mounts, oldest first. Fails with INVALID_ARGUMENT unless it is mountable. */
+    public List<Lease> list() {
+        ReadTreeRequest.Builder request =
+                ReadTreeRequest.newBuilder().setVolumeId(volume.id()).setExclusions(true);
+        return calls.readTree(
+                        volume.group(), request, CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_STRONG))
+                .getSessionsList();
+    }
+
+    /** Ends the session of an exclusive mount, which loses the changes that it has not sent. Fails with NOT_FOUND. */
+    public void end(long session) {
+        MountCommand.Builder mount =
+                MountCommand.newBuilder().setHolder(NO_HOLDER).setEvicts(true);
+        mount.getCallBuilder().setSession(session).setCloseSession(CloseSessionCall.getDefaultInstance());
+        calls.submit(volume, Command.newBuilder().setMount(mount), CallOptions.DEFAULT);
+    }
+
+    /**
+     * Carries out {@code batch}. A refusal is reported only if no change was applied before it; the mount then sends the rest again.
+     *
+     * @param body the bytes of all writes. It is read to its end before anything changes
+     */
+    public MountResponse apply(MountRequest call, ByteString holder, InputStream body) throws IOException {
+        checkBounds(call.getBatch());
+        try (Batch batch = new Batch(call, holder)) {
+            for (DeferredChange change : call.getBatch().getChangesList()) {
+                batch.add(change, body);
+            }
+            new BodyBuffer(body, 0).fill(0);
+            return batch.commit();
+        }
+    }
+
+    private static void checkBounds(BatchCall batch) {
+        long bytes = batch.getChangesList().stream()
+                .flatMap(change -> change.getStepsList().stream())
+                .mapToLong(step -> VolumeMounts.bytesOf(step.getWrite()))
+                .sum();
+        if (batch.getChangesCount() > StoreLimits.MAX_BATCH_CHANGES
+                || bytes > StoreLimits.MAX_MOUNT_WRITE_BYTES
+                || batch.getChangesList().stream()
+                        .anyMatch(change -> change.getStepsCount() > StoreLimits.MAX_DEFERRED_WRITES)) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
+                    "the batch has " + batch.getChangesCount() + " changes with " + bytes + " bytes; send at most "
+                            + StoreLimits.MAX_BATCH_CHANGES + " with 32 MiB, and " + StoreLimits.MAX_DEFERRED_WRITES
+                            + " steps in each");
+        }
+    }
+
+    /** The extents of a step, and the last record of its change. */
+    private record Upload(long record, ContentWriter.Uploaded extents) {}
+
+    private final class Batch implements AutoCloseable {
+
+        /** Bounds the heap of a call. Later changes with inline bytes are left to the next batch. */
+        private static final int MAX_INLINE_BYTES = 4 << 20;
+
+        /** Bounds the streams to storage nodes that a call has open. */
+        private static final int MAX_UPLOADS = 2 * StoreLimits.MAX_DEFERRED_WRITES;
+
+        private final MountRequest call;
+        private final MountCommand empty;
+        private final List<DeferredChange> changes = new ArrayList<>();
+        private final List<Command.Builder> commands = new ArrayList<>();
+        private final List<Upload> uploads = new ArrayList<>();
+        private long inlineBytes;
+        private LogProgress progress = LogProgress.getDefaultInstance();
+
+        /** Whether a command may be applied without the result saying so. */
+        private boolean isUncertain;
+
+        Batch(MountRequest call, ByteString holder) {
+            this.call = call;
+            this.empty = MountCommand.newBuilder()
+                    .setHolder(holder)
+                    .setCall(MountRequest.newBuilder()
+                            .setRoot(call.getRoot())
+                            .setSession(call.getSession())
+                            .setBatch(BatchCall.getDefaultInstance()))
+                    .build();
+        }
+
+        void add(DeferredChange change, InputStream body) throws IOException {
+            if (inlineBytes > MAX_INLINE_BYTES || uploads.size() > MAX_UPLOADS) {
+                for (MountRequest step : change.getStepsList()) {
+                    ByteStreams.exhaust(ByteStreams.limit(body, VolumeMounts.bytesOf(step.getWrite())));
+                }
+                return;
+            }
+            MountCommand.Builder command = empty.toBuilder();
+            command.getCallBuilder()
+                    .getBatchBuilder()
+                    .addChanges(change.toBuilder().clearSteps());
+            for (MountRequest step : change.getStepsList()) {
+                MountCommand.Builder added = command.addStepsBuilder().setCall(step);
+                long length = VolumeMounts.bytesOf(step.getWrite());
+                if (length > 0) {
+                    store(change, added, ByteStreams.limit(body, length), length);
+                }
+            }
+            changes.add(change);
+            commands.add(Command.newBuilder().setMount(command));
+        }
+
+        private void store(DeferredChange change, MountCommand.Builder step, InputStream bytes, long length)
+                throws IOException {
+            WriteCall write = step.getCall().getWrite();
+            String keyName = call.getBatch().getHasKeys() ? mounts.keyNameOf(write.getFileId()) : "";
+            if (keyName.isEmpty() && length <= StoreLimits.MAX_INLINE_BYTES) {
+                BodyBuffer buffer = new BodyBuffer(bytes, length);
+                int filled = buffer.fill((int) length);
+                step.getContentBuilder().setInline(ByteString.copyFrom(buffer.bytes(), 0, filled));
+                inlineBytes += filled;
+            } else {
+                ContentWriter.Uploaded extents =
+                        writer.upload(volume, VolumeMounts.partOf(write, keyName), bytes, length);
+                uploads.add(new Upload(change.getLast(), extents));
+                step.setContent(extents.content()).setKeyName(keyName);
+            }
+        }
+
+        MountResponse commit() {
+            if (commands.size() < 2) {
+                return submit(commands.isEmpty() ? Command.newBuilder().setMount(empty) : commands.get(0));
+            }
+            isUncertain = true;
+            List<Result> results = new CommandBatches(calls).attemptOnce(volume, commands);
+            isUncertain = results.size() < commands.size();
+            results.forEach(result -> note(result.getMount()));
+            // A single command follows leaders and migrations, and gets the reason of a refusal.
+            return progress.getApplied() < changes.get(0).getFirst()
+                    ? submit(commands.get(0))
+                    : MountResponse.newBuilder().setProgress(progress).build();
+        }
+
+        private MountResponse submit(Command.Builder command) {
+            boolean wasUncertain = isUncertain;
+            isUncertain = true;
+            try {
+                MountResponse response =
+                        calls.submit(volume, command, CallOptions.DEFAULT).getMount();
+                // After the end of the session, nothing tells whether an earlier attempt was applied.
+                isUncertain = wasUncertain || response.getError() == MountError.MOUNT_ERROR_SESSION_LOST;
+                note(response);
+                return response;
+            } catch (MoorageException e) {
+                isUncertain = wasUncertain || e.mayHaveTakenEffect();
+                throw mounts.askToRepeat(
+                        e, changes.isEmpty() ? List.of() : changes.get(0).getStepsList());
+            }
+        }
+
+        private void note(MountResponse response) {
+            if (response.hasProgress() && response.getProgress().getApplied() >= progress.getApplied()) {
+                progress = response.getProgress();
+            }
+        }
+
+        @Override
+        public void close() {
+            for (Upload upload : uploads) {
+                if (isUncertain || upload.record <= progress.getApplied()) {
+                    upload.extents.keep();
+                }
+                upload.extents.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,163 @@
+package io.moorage.node.store;
+
+import io.moorage.node.store.command.KeyRules;
+import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.record.Invariant;
+import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.MountErrors;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.BatchCall;
+import io.moorage.protocol.v1.DeferredChange;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Exclusion;
+import io.moorage.protocol.v1.Lease;
+import io.moorage.protocol.v1.LogProgress;
+import io.moorage.protocol.v1.MountCommand;
+import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.MountInfo;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.OpenExclusiveCall;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Opens the sessions of exclusive mounts, and follows their logs (decision 63). {@link Exclusions} keeps other writers out.
+ *
+ * <p>The records of a log are numbered, and the session has the number of the last one that was applied. A change that does not begin with
+ * the next number is ignored. So the volume always has a prefix of the log, however commands are lost, repeated or reordered.
+ *
+ * <p>A mount gives ids to its new files itself. The session always has two ranges of unused ones, and a mount defers fewer changes than
+ * one range has ids, so it need not wait for more.
+ */
+@NullMarked
+final class ExclusiveSessions {
+
+    private static final int RANGE_IDS = 8192;
+
+    private final ApplyContext context;
+
+    ExclusiveSessions(ApplyContext context) {
+        this.context = context;
+    }
+
+    MountResponse.Builder open(VolumeState volume, MountCommand command) {
+        String root = command.getCall().getRoot();
+        OpenExclusiveCall call = command.getCall().getOpenExclusive();
+        Lease holder = context.exclusions.holderOfTree(volume.id, root);
+        if (holder != null) {
+            throw new MountRefusal(MountError.MOUNT_ERROR_BUSY, Exclusions.describe(holder));
+        }
+        if (context.currentEntry(volume.id, Keys.utf8(MountedFiles.storedKey(root))) == null) {
+            throw new MountRefusal(
+                    MountError.MOUNT_ERROR_NOT_FOUND,
+                    "there is no directory " + KeyRules.show(root) + "; create it first");
+        }
+        if (context.leases.exclusive(volume.id).size() >= StoreLimits.MAX_EXCLUSIONS) {
+            throw new MountRefusal(
+                    MountError.MOUNT_ERROR_QUOTA,
+                    "the volume has " + StoreLimits.MAX_EXCLUSIONS
+                            + " exclusive mounts; unmount some, or use another volume");
+        }
+        long session = context.leases
+                .grant(context, volume, call.getTtlMs(), command.getHolder())
+                .getLease()
+                .getId();
+        Exclusion.Builder exclusion = Exclusion.newBuilder()
+                .setRoot(root)
+                .setHolderName(call.getHolderName())
+                .setSinceMs(context.timeMs);
+        return store(volume, session, exclusion).setInfo(MountInfo.newBuilder().setSession(session));
+    }
+
+    /** Returns an exclusive session for an administrator. */
+    Lease require(VolumeState volume, long id) {
+        return context.leases.exclusive(volume.id).values().stream()
+                .filter(session -> session.getId() == id)
+                .findFirst()
+                .orElseThrow(() -> Refusal.of(
+                        ErrorCode.ERROR_CODE_NOT_FOUND,
+                        "volume '" + volume.spec.getName() + "' has no exclusive mount with the lease " + id
+                                + "; `moorage volume mounts` lists them"));
+    }
+
+    /** Applies the change of a batch if it is the next one. {@code steps} carries it out, or refuses before its first change. */
+    MountResponse.Builder apply(
+            VolumeState volume, Lease session, MountCommand command, Supplier<MountResponse.Builder> steps) {
+        if (!session.hasExclusion()) {
+            throw new MountRefusal(MountError.MOUNT_ERROR_INVALID, "only an exclusive mount can defer changes");
+        }
+        LogProgress progress = session.getExclusion().getProgress();
+        BatchCall batch = command.getCall().getBatch();
+        if (batch.getChangesCount() == 0 || batch.getChanges(0).getFirst() != progress.getApplied() + 1) {
+            return report(volume, progress);
+        }
+        DeferredChange change = batch.getChanges(0);
+        MountRequest step = command.getSteps(0).getCall();
+        Exclusion.Builder next = session.getExclusion().toBuilder();
+        if (step.hasCreate() || step.hasCreateUnnamed()) {
+            takeId(
+                    next.getProgressBuilder(),
+                    (step.hasCreate() ? step.getCreate() : step.getCreateUnnamed()).getFileId());
+        }
+        if (change.getTentative()) {
+            next.getProgressBuilder().setOutcome(outcomeOf(steps));
+        } else {
+            var unused = steps.get();
+        }
+        next.getProgressBuilder().setApplied(change.getLast());
+        return store(volume, session.getId(), next);
+    }
+
+    private MountResponse.Builder outcomeOf(Supplier<MountResponse.Builder> steps) {
+        long changesBefore = context.transaction.changes();
+        MountRefusal refusal;
+        try {
+            return MountResponse.newBuilder().setLength(steps.get().getLength());
+        } catch (MountRefusal e) {
+            refusal = e;
+        } catch (Refusal e) {
+            refusal = new MountRefusal(
+                    MountErrors.of(e.failure().getCode()).orElseThrow(() -> e),
+                    e.failure().getMessage());
+        }
+        Invariant.check(context.transaction.changes() == changesBefore, "a mount was refused after a change");
+        return refusal.toResponse();
+    }
+
+    /** Removes an id and those before it from the unused ones. */
+    private static void takeId(LogProgress.Builder progress, long id) {
+        while (progress.getFileIdsCount() > 0 && progress.getFileIds(0).getEnd() <= id) {
+            progress.removeFileIds(0);
+        }
+        if (progress.getFileIdsCount() == 0 || id < progress.getFileIds(0).getFirst()) {
+            throw new MountRefusal(
+                    MountError.MOUNT_ERROR_INVALID,
+                    "file_id " + Long.toUnsignedString(id) + " is not among the unused ids of the session");
+        }
+        if (progress.getFileIdsBuilder(0).setFirst(id + 1).getEnd() == id + 1) {
+            progress.removeFileIds(0);
+        }
+    }
+
+    private MountResponse.Builder store(VolumeState volume, long session, Exclusion.Builder exclusion) {
+        LogProgress.Builder progress = exclusion.getProgressBuilder();
+        while (progress.getFileIdsCount() < 2) {
+            long first = FileIndex.reserve(volume, RANGE_IDS);
+            progress.addFileIdsBuilder().setFirst(first).setEnd(first + RANGE_IDS);
+        }
+        context.leases.setExclusion(context, volume, session, exclusion.build());
+        return report(volume, exclusion.getProgress());
+    }
+
+    static MountResponse.Builder report(VolumeState volume, LogProgress stored) {
+        LogProgress.Builder progress = stored.toBuilder();
+        if (volume.spec.getQuotaBytes() > 0) {
+            progress.setFreeBytes(volume.spec.getQuotaBytes() - volume.logicalBytes - volume.noncurrentBytes);
+        }
+        if (volume.spec.getQuotaEntries() > 0) {
+            progress.setFreeEntries(volume.spec.getQuotaEntries() - volume.entries);
+        }
+        return MountResponse.newBuilder().setProgress(progress);
+    }
+}
