@@ -286,8 +286,60 @@ class MountsTest {
                         CallOptions.DEFAULT);
         long file = mount.lookup(mount.open(), "f").getPosix().getFileId();
         mount.write(file, 1, new byte[] {9});
-        assertThat(mount.read(file, 0, 9)).containsExactly(1, 9, 3);
-        assertThat(extents("f")).hasSize(3).allMatch(ExtentForms::hasWrappedKey);
+        mount.write(file, 3, new byte[] {8});
+        assertThat(mount.read(file, 0, 9)).containsExactly(1, 9, 3, 8);
+        assertThat(extents("f")).hasSize(4).allMatch(ExtentForms::hasWrappedKey);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void readsOfAKnownVersionSpareTheHomeGroup(boolean hasForms) throws Exception {
+        MountCalls mount = mountable("mount-known-" + hasForms);
+        if (hasForms) {
+            FormPolicy.Builder form =
+                    FormPolicy.newBuilder().setCodec(Codec.CODEC_LZ4).setKeyGeneration(1);
+            TestControlPlane.changeSettings(S3Fixture.client(), volume, spec -> spec.setForm(form));
+        }
+        long root = mount.open();
+        long file = mount.create(root, "f", FILE);
+        byte[] expected = new byte[MIB];
+        long version = 0;
+        // Leaves whole and cut extents, inline bytes and a hole.
+        for (int[] range : new int[][] {{0, 600_000}, {100_000, 200_000}, {400_000, 10}, {MIB - 300_000, 300_000}}) {
+            byte[] written = bytes(range[1]);
+            System.arraycopy(written, 0, expected, range[0], range[1]);
+            version = mount.write(file, range[0], written).getVersion();
+        }
+        int spared = 0;
+        for (int i = 0; i < 60; i++) {
+            int offset = random.nextInt(MIB);
+            int length = 1 + random.nextInt(i % 4 == 0 ? 300_000 : 4096);
+            MountCalls.Answer answer = mount.ok(reading(file, offset, length, version), new byte[0]);
+            assertThat(answer.bytes()).isEqualTo(Arrays.copyOfRange(expected, offset, Math.min(MIB, offset + length)));
+            spared += answer.response().hasFile() ? 0 : 1;
+        }
+        assertThat(spared).isGreaterThan(25);
+
+        mount.ok(reading(file, 0, 2, version));
+        long later = mount.write(file, 0, new byte[] {7, 7}).getVersion();
+        assertThat(mount.ok(reading(file, 0, 2, version), new byte[0]).bytes())
+                .containsExactly(expected[0], expected[1]);
+        assertThat(mount.ok(reading(file, 0, 2, later), new byte[0]).bytes()).containsExactly(7, 7);
+        assertThat(mount.read(file, 0, 2)).containsExactly(7, 7);
+        mount.create(root, "d", DIRECTORY);
+        assertThat(mount(S3Fixture.alice(), "d/").error(reading(file, 0, 2, version)))
+                .isEqualTo(MountError.MOUNT_ERROR_STALE);
+    }
+
+    private static MountRequest.Builder reading(long file, long offset, int length, long knownVersion) {
+        MountRequest.Builder request = MountRequest.newBuilder();
+        request.getReadBuilder()
+                .setOffset(offset)
+                .setLength(length)
+                .setKnownVersion(knownVersion)
+                .getFileBuilder()
+                .setId(file);
+        return request;
     }
 
     private List<Extent> extents(String key) {
