@@ -73,7 +73,9 @@ def size_text(size: int) -> str:
 # A row that reads follows the row that writes entries of its size, and reads those first.
 ROWS = (
     Row("put-4k", Api.OBJECTS, Operation.PUT, 4 * KIB, 64),
+    Row("put-4k-1", Api.OBJECTS, Operation.PUT, 4 * KIB, 1),
     Row("get-4k", Api.OBJECTS, Operation.GET, 4 * KIB, 64),
+    Row("get-4k-1", Api.OBJECTS, Operation.GET, 4 * KIB, 1),
     Row("get-4k-large", Api.OBJECTS, Operation.GET, 4 * KIB, 64, large_set=True, by_default=False),
     Row("list", Api.OBJECTS, Operation.LIST, 4 * KIB, 4, by_default=False),
     Row("put-1m", Api.OBJECTS, Operation.PUT, MIB, 16),
