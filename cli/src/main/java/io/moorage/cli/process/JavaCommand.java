@@ -41,6 +41,11 @@ public final class JavaCommand {
                 "-XX:Tier3InvocationThreshold=50",
                 "-XX:Tier3MinInvocationThreshold=25",
                 "-XX:Tier3CompileThreshold=500"));
+        if (System.getProperty("os.name").equals("Linux")) {
+            // A request runs through much code once, so its time depends on misses of the TLB; see docs/decisions/0011.
+            // Only JVMs for Linux know the option. They ignore it if the kernel has no such pages.
+            command.add("-XX:+UseTransparentHugePages");
+        }
         String options = System.getProperty(CHILD_JVM_OPTIONS, System.getenv(JVM_OPTIONS));
         if (options != null && !options.isBlank()) {
             command.addAll(List.of(options.trim().split("\\s+")));
