@@ -192,7 +192,7 @@ public final class ApplyWaiters {
         }
     }
 
-    /** Pauses a follower's apply thread, for 10 ms at most; returns early if a caller waits. */
+    /** Pauses a follower's apply thread, for {@code maxPause} at most; returns early if a caller waits. */
     public void pause() {
         long end = System.nanoTime() + maxPauseNanos;
         synchronized (arrivals) {

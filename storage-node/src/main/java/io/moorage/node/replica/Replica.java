@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Replica {
     private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
-    private static final Duration MAX_APPLY_PAUSE = Duration.ofMillis(10);
+    private static final Duration MAX_APPLY_PAUSE = Duration.ofMillis(50);
 
     private final UUID group;
     private final Path directory;

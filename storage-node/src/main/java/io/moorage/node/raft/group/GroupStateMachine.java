@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Apply path.</b> One thread per group, Ratis' StateMachineUpdater, calls {@link #applyTransaction} for each committed entry in log
  * order, and the other methods that read or flush the state between two entries. An entry is applied before the call returns, so
  * the applied index has no gaps. On the leader the {@link Proposer}'s batch is applied without parsing; elsewhere the log data
- * is parsed. A follower that has applied everything committed pauses up to 10 ms before the next entry, unless a reader waits.
+ * is parsed. A follower that has applied everything committed pauses up to 50 ms before the next entry, unless a reader waits.
  *
  * <p><b>Failures.</b> Errors of a command are results, not exceptions. An exception means that this replica cannot follow the others: it
  * halts, and no later entry may be applied, or its state would differ. {@code Housekeeping} then stops the replica.
