@@ -58,7 +58,6 @@ public final class Proposer {
     private final Executor senders;
     private final ScheduledExecutorService timer;
     private final BatchScheduler scheduler;
-    private final CommitIndexNotifier commitIndex;
     private final LeaseClock leaseClock = new LeaseClock(System::nanoTime);
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
@@ -133,7 +132,6 @@ public final class Proposer {
         this.senders = senders;
         this.timer = timer;
         this.scheduler = new BatchScheduler(limits.maxInFlightBatches());
-        this.commitIndex = new CommitIndexNotifier(timer, this::sendEmptyBatch);
     }
 
     /**
@@ -233,18 +231,6 @@ public final class Proposer {
         return scheduler.maySend(queue.size(), queuedBytes, System.nanoTime());
     }
 
-    /** Returns false if commands wait: they are sent soon, and bring the commit index along. */
-    private boolean sendEmptyBatch() {
-        synchronized (this) {
-            if (!queue.isEmpty()) {
-                return false;
-            }
-            scheduler.sent();
-        }
-        onSenderThread(() -> send(List.of()));
-        return true;
-    }
-
     /** Removes the next batch from the queue. @param expired receives the commands past their deadline */
     private List<Proposal> takeBatch(List<Proposal> expired) {
         List<Proposal> taken = new ArrayList<>();
@@ -275,7 +261,6 @@ public final class Proposer {
         Batch batch = new Batch(proposals, commands.build());
         long callId = callIds.incrementAndGet();
         inFlight.put(callId, batch);
-        commitIndex.sending();
         long began = System.nanoTime();
         CompletableFuture<RaftClientReply> reply;
         try {
@@ -300,10 +285,6 @@ public final class Proposer {
                     timer.schedule(this::callSender, delayNanos, TimeUnit.NANOSECONDS);
                 }
                 client.observe(group.getUuid(), answer);
-                if (failure == null && answer.isSuccess() && !proposals.isEmpty()) {
-                    // Batches in flight beside this one may have been sent before it was committed.
-                    commitIndex.committed();
-                }
             } finally {
                 finish(batch, answer, failure);
             }

@@ -115,8 +115,7 @@ public final class RatisSettings {
     private static void log(RaftProperties p, NodeConfig config) {
         RaftServerConfigKeys.Log.setSegmentSizeMax(
                 p, SizeInBytes.valueOf(config.raft().logSegmentBytes()));
-        // Ratis would append a second entry after each one, to persist the commit index. CommitIndexNotifier tells
-        // followers.
+        // Ratis would append a second entry after each one, to persist the commit index. Appender tells followers.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
         // With composing, a follower acknowledges entries that it drops:
         // docs/upstream/ratis-follower-acknowledges-unsynced-entries.md. It also syncs each request separately.
