@@ -25,6 +25,7 @@ import io.moorage.protocol.v1.ChangeKind;
 import io.moorage.protocol.v1.Compare;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.KeyValue;
+import io.moorage.protocol.v1.KvResult;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.ReadLogResponse;
 import io.moorage.protocol.v1.Transact;
@@ -256,6 +257,45 @@ class KeyValueTest {
         assertThatThrownBy(() -> kv.await(some + 4096L * 1_000_000, CALL.withDeadline(Duration.ofMillis(300))))
                 .isInstanceOfSatisfying(
                         MoorageException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ERROR_CODE_UNAVAILABLE));
+    }
+
+    @Test
+    void rangeHasThePagesOfATransaction() throws Exception {
+        Kv kv = kv("ranges");
+        VolumeStore files = cluster.volume("ranges");
+        kv.put("r/empty", ByteString.EMPTY, PLAIN, CALL);
+        put(files, "r/in-extents", content(100_000), CALL);
+        for (String part : List.of("two ", "parts")) {
+            files.append(
+                    "r/joined",
+                    "",
+                    Precondition.getDefaultInstance(),
+                    text(part).newInput(),
+                    part.length(),
+                    CALL);
+        }
+        for (int i = 0; i < 3; i++) {
+            kv.put("r/large-" + i, ByteString.copyFrom(content("large-" + i, 600_000)), PLAIN, CALL);
+        }
+        kv.put("s", text("beyond the prefix"), PLAIN, CALL);
+
+        for (int limit : new int[] {1, 3, 1000}) {
+            List<KeyValue> all = new ArrayList<>();
+            String after = "";
+            do {
+                Kv.KvPage page = kv.range("r/", after, limit, false, CALL);
+                Transact range = Transact.newBuilder()
+                        .addSuccess(KvOperations.range("r/", after, limit, false))
+                        .build();
+                KvResult expected = kv.transact(range, CALL).getResults(0);
+                assertThat(page).isEqualTo(new Kv.KvPage(expected.getEntriesList(), expected.getTruncated()));
+                all.addAll(page.entries());
+                after = page.next();
+            } while (!after.isEmpty());
+            assertThat(all).hasSize(6);
+            assertThat(all.get(1).getValueOmitted()).isTrue();
+            assertThat(all.get(2).getValue()).isEqualTo(text("two parts"));
+        }
     }
 
     private static Kv kv(String name) {

@@ -125,30 +125,35 @@ public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, V
 
     @Override
     public KvPage range(String prefix, String startAfter, int limit, boolean keysOnly, CallOptions call) {
+        if (!keysOnly && call.asOfVersion() != 0) {
+            return withValues(range(prefix, startAfter, limit, true, call), call);
+        }
+        ListResponse page = calls.list(
+                volume.group(),
+                ListRequest.newBuilder()
+                        .setVolumeId(volume.id())
+                        .setPrefix(prefix)
+                        .setStartAfter(startAfter)
+                        .setLimit(limit)
+                        .setWithValues(!keysOnly),
+                reading(call));
         if (keysOnly) {
-            // A listing needs no log entry, unlike a transaction.
-            ListResponse page = calls.list(
-                    volume.group(),
-                    ListRequest.newBuilder()
-                            .setVolumeId(volume.id())
-                            .setPrefix(prefix)
-                            .setStartAfter(startAfter)
-                            .setLimit(limit),
-                    reading(call));
             return new KvPage(
                     page.getEntriesList().stream()
                             .map(entry -> KeyValue.newBuilder().setEntry(entry).build())
                             .toList(),
                     page.getTruncated());
         }
-        if (call.asOfVersion() != 0) {
-            return withValues(range(prefix, startAfter, limit, true, call), call);
+        if (page.getEntriesCount() == 0) {
+            return new KvPage(page.getKeyValuesList(), page.getTruncated());
         }
+        // A node of an earlier release has listed only the keys. It reads values in a transaction, which costs a log
+        // entry.
         KvResult result = one(KvOperations.range(prefix, startAfter, limit, false), call);
         return new KvPage(result.getEntriesList(), result.getTruncated());
     }
 
-    /** Reads the values of an earlier state one by one, because transactions see only the present. The page may get shorter. */
+    /** Reads the values of an earlier state one by one, also those in extent files. The page may get shorter. */
     private KvPage withValues(KvPage keys, CallOptions call) {
         List<KeyValue> values = new ArrayList<>();
         long bytes = 0;

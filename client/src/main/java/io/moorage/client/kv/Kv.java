@@ -139,7 +139,7 @@ public interface Kv {
     long increment(String key, long by, CallOptions call);
 
     /**
-     * Reads a page of keys as of one moment. With values the read is always linearizable.
+     * Reads a page of keys as of one moment.
      *
      * @param startAfter only keys after this one; "" = from the first
      * @param limit 1 to 1000; a page also ends at 1 MiB

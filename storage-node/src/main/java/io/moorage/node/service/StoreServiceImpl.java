@@ -10,6 +10,7 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.HistoryReader;
 import io.moorage.node.store.StoreView;
 import io.moorage.node.store.StoreView.EntryPage;
+import io.moorage.node.store.ValuePages;
 import io.moorage.node.store.command.CommandValidator;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.v1.Answer;
@@ -290,6 +291,9 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
     }
 
     private CompletableFuture<Answer.Builder> list(ListRequest request, long deadline) {
+        if (request.getWithValues() && !request.getDelimiter().isEmpty()) {
+            throw Refusal.invalid("with_values excludes delimiter; leave one of them out");
+        }
         return read(request.getGroupId(), request.getConcern(), deadline, view -> {
             EntryPage page = view.list(
                     request.getVolumeId(),
@@ -299,13 +303,19 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                     request.getLimit(),
                     request.getConcern().getAsOfVersion(),
                     request.getHidden());
-            return Answer.newBuilder()
-                    .setList(ListResponse.newBuilder()
+            ListResponse.Builder response = request.getWithValues()
+                    ? ValuePages.of(
+                            view,
+                            request.getVolumeId(),
+                            page,
+                            request.getConcern().getAsOfVersion(),
+                            request.getHidden())
+                    : ListResponse.newBuilder()
                             .addAllEntries(page.entries())
                             .addAllCommonPrefixes(page.commonPrefixes())
                             .setTruncated(page.truncated())
-                            .setNextStartAfter(page.next())
-                            .setAppliedVersion(view.version()));
+                            .setNextStartAfter(page.next());
+            return Answer.newBuilder().setList(response.setAppliedVersion(view.version()));
         });
     }
 
