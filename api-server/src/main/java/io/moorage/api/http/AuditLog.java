@@ -10,14 +10,12 @@ import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.util.FileSize;
-import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.javalin.http.Context;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Decision;
 import java.time.Instant;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -107,27 +105,28 @@ public final class AuditLog {
         }
         Authorizer authorizer = exchange.authorizer();
         Decision decision = authorizer.lastDecision();
-        Map<String, Object> line = new LinkedHashMap<>();
-        line.put("time", Instant.now().toString());
-        line.put("request", exchange.requestId());
-        line.put("user", authorizer.principal().name());
-        line.put("credential", authorizer.principal().credential());
-        line.put("address", exchange.client().address());
-        line.put("action", context.req().getMethod() + " " + exchange.operation());
-        line.put("path", shortened(loggedPath(exchange)));
         String scope = authorizer.lastScope();
         int colon = scope.indexOf(':');
         String logged =
                 colon > 0 && isEncrypted.test(scope.substring(0, colon)) ? scope.substring(0, colon) + ":..." : scope;
-        line.put("resource", shortened(logged));
-        line.put("allowed", !refused);
-        line.put("rule", decision.rule().replace(scope, logged));
-        line.put("status", status);
-        try {
-            log.info(HttpExchange.JSON.writeValueAsString(line));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("a map of texts and numbers is always JSON", e);
-        }
+        StringBuilder line = new StringBuilder(512).append('{');
+        appendField(line, "time", Instant.now().toString());
+        appendField(line, "request", exchange.requestId());
+        appendField(line, "user", authorizer.principal().name());
+        appendField(line, "credential", authorizer.principal().credential());
+        appendField(line, "address", exchange.client().address());
+        appendField(line, "action", context.req().getMethod() + " " + exchange.operation());
+        appendField(line, "path", shortened(loggedPath(exchange)));
+        appendField(line, "resource", shortened(logged));
+        line.append("\"allowed\":").append(!refused).append(',');
+        appendField(line, "rule", decision.rule().replace(scope, logged));
+        log.info(line.append("\"status\":").append(status).append('}').toString());
+    }
+
+    /** Appends a field and a comma. The client waits for the line, and an ObjectMapper takes several times as long. */
+    private static void appendField(StringBuilder line, String name, String text) {
+        line.append('"').append(name).append("\":\"");
+        line.append(JsonStringEncoder.getInstance().quoteAsString(text)).append("\",");
     }
 
     /** Returns the path of a request without the keys of an encrypted volume. */

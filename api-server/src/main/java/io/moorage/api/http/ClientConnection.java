@@ -107,6 +107,9 @@ public record ClientConnection(String address, boolean isSecure, String tlsVersi
     }
 
     private static String withoutPort(String address) {
+        if (address.indexOf(':') < 0 && !address.startsWith("[")) {
+            return address;
+        }
         Matcher matcher = WITH_PORT.matcher(address);
         if (!matcher.matches()) {
             return address;

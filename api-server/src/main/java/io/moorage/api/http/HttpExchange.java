@@ -54,6 +54,9 @@ public final class HttpExchange {
     /** The client for which the request occupies a slot; null until the sender is known. */
     private String slotOwner;
 
+    /** Null until it is needed. */
+    private ClientConnection client;
+
     private String operation;
     private Authorizer authorizer = Authorizer.anonymous();
     private int bufferedKib;
@@ -122,14 +125,14 @@ public final class HttpExchange {
     /** Returns whether the sender is another one than before. */
     private boolean claimSlot(Authorizer authenticated) {
         authorizer = authenticated;
-        String client = authenticated.principal().name();
-        if (client.equals(slotOwner)) {
+        String sender = authenticated.principal().name();
+        if (sender.equals(slotOwner)) {
             return false;
         }
         slotOwner().ifPresent(pipeline::releaseSlot);
         slotOwner = null;
-        pipeline.claimSlot(client);
-        slotOwner = client;
+        pipeline.claimSlot(sender);
+        slotOwner = sender;
         return true;
     }
 
@@ -199,7 +202,10 @@ public final class HttpExchange {
 
     /** Address and protocol of the client, also behind trusted proxies. */
     public ClientConnection client() {
-        return ClientConnection.of(context.req(), pipeline.trustedProxies);
+        if (client == null) {
+            client = ClientConnection.of(context.req(), pipeline.trustedProxies);
+        }
+        return client;
     }
 
     /** Makes reading the body fail at its end unless it has this digest, which the sender has signed. */

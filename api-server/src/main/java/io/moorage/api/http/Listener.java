@@ -4,6 +4,7 @@ import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
+import io.javalin.http.servlet.DefaultTasks;
 import io.javalin.util.JavalinException;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.config.IpRange;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.ee10.servlet.HttpOutput;
+import org.eclipse.jetty.ee10.servlet.SessionHandler;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpHeader;
@@ -27,14 +29,17 @@ import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Connector;
+import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.ProxyConnectionFactory;
 import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
@@ -145,6 +150,10 @@ public final class Listener {
         javalin.http.generateEtags = false;
         javalin.router.ignoreTrailingSlashes = false;
         javalin.router.treatMultipleSlashesAsSingleSlash = false;
+        // Javalin allocates this much for each result that it copies into Jetty's buffer.
+        javalin.http.responseBufferSize = 4096;
+        // Leaves out the search for handlers before and after a route: RequestPipeline does that work.
+        javalin.requestLifeCycle(DefaultTasks.INSTANCE.getHTTP(), DefaultTasks.INSTANCE.getERROR());
         if (VIRTUAL_THREADS) {
             javalin.concurrency.useVirtualThreads = true;
         } else {
@@ -157,7 +166,12 @@ public final class Listener {
         // Keys may contain what Jetty calls ambiguous (%2F, %2E). Handlers decode the raw path themselves.
         javalin.jetty.modifyServletContextHandler(
                 handler -> handler.getServletHandler().setDecodeAmbiguousURIs(true));
-        javalin.jetty.modifyServer(jetty -> jetty.setStopTimeout(config.server().shutdownSeconds() * 1000L));
+        javalin.jetty.modifyServletContextHandler(handler -> handler.setSessionHandler(new NoSessions()));
+        javalin.jetty.modifyServer(jetty -> {
+            jetty.setStopTimeout(config.server().shutdownSeconds() * 1000L);
+            // Removes Javalin's StatisticsHandler, whose figures nothing reads.
+            jetty.setHandler((Handler) null);
+        });
     }
 
     private static ServerConnector connector(Server jetty, String host, int port, SSLContext tls, ApiConfig config) {
@@ -213,6 +227,14 @@ public final class Listener {
         factory.setIncludeProtocols(
                 demandsCertificate ? new String[] {TlsIdentity.PEER_PROTOCOL} : new String[] {"TLSv1.3", "TLSv1.2"});
         return new SslConnectionFactory(factory, HttpVersion.HTTP_1_1.asString());
+    }
+
+    /** Javalin always has a handler for servlet sessions. This one does not look for a session, because no request has one. */
+    private static final class NoSessions extends SessionHandler {
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) throws Exception {
+            return getHandler().handle(request, response, callback);
+        }
     }
 
     /**

@@ -19,6 +19,7 @@ import io.moorage.client.MoorageException;
 import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 
 /** The JSON APIs (REST, keys, feeds): errors are problem documents (RFC 9457), and clients may choose request ids. */
@@ -109,11 +110,16 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
     @Override
     public String assignRequestId(Context context) {
         String sent = context.header(REQUEST_ID);
-        String id = sent != null && VALID_ID.matcher(sent).matches()
-                ? sent
-                : UUID.randomUUID().toString();
+        String id = sent != null && VALID_ID.matcher(sent).matches() ? sent : randomId();
         context.header(REQUEST_ID, id);
         return id;
+    }
+
+    /** Returns a UUID of version 4 (RFC 9562). An id is no secret, so it does not need the slow SecureRandom. */
+    private static String randomId() {
+        ThreadLocalRandom random = ThreadLocalRandom.current();
+        return new UUID((random.nextLong() & ~0xf000L) | 0x4000L, (random.nextLong() >>> 2) | Long.MIN_VALUE)
+                .toString();
     }
 
     @Override

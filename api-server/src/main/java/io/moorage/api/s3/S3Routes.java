@@ -53,6 +53,7 @@ import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.client.CallOptions;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
@@ -123,9 +124,9 @@ final class S3Routes {
         }
     }
 
-    private record Selector(String method, Level level, String subresource) {}
+    /** By {@link #selector}. */
+    private final Map<String, Route> routes = new LinkedHashMap<>();
 
-    private final Map<Selector, Route> routes = new LinkedHashMap<>();
     private final Map<Level, Set<String>> subresources =
             Map.of(SERVICE, new HashSet<>(), BUCKET, new HashSet<>(), OBJECT, new HashSet<>());
 
@@ -310,7 +311,7 @@ final class S3Routes {
             case NONE, SIGNED_IN, FORM, EACH_KEY -> null;
         };
         Route route = new Route(method, level, subresource, operation, check, permission, handler);
-        if (routes.put(new Selector(method, level, subresource), route) != null) {
+        if (routes.put(selector(method, level, subresource), route) != null) {
             throw new IllegalStateException("two routes for " + method + " " + level + " ?" + subresource);
         }
         if (!subresource.isEmpty()) {
@@ -332,14 +333,14 @@ final class S3Routes {
         String method = head.method();
         Route route = null;
         if (method.equals("PUT") && head.headers().has("x-amz-copy-source")) {
-            route = routes.get(new Selector("COPY", target.level(), subresource));
+            route = routes.get(selector("COPY", target.level(), subresource));
         }
         if (route == null) {
-            route = routes.get(new Selector(method, target.level(), subresource));
+            route = routes.get(selector(method, target.level(), subresource));
         }
         if (route == null && (method.equals("HEAD") || method.equals("OPTIONS"))) {
             // These methods have no sub-resources: they are about the bucket or object itself.
-            route = routes.get(new Selector(method, target.level(), ""));
+            route = routes.get(selector(method, target.level(), ""));
         }
         if (route == null) {
             String resource = subresource.isEmpty() ? target.level().name() : subresource.toUpperCase(Locale.ROOT);
@@ -350,12 +351,18 @@ final class S3Routes {
         return route;
     }
 
+    /** A text, because without the optimizing compiler a record takes several times as long to look up. */
+    private static String selector(String method, Level level, String subresource) {
+        return method + " " + level.name() + " " + subresource;
+    }
+
     private String subresource(RequestHead head, Level level) {
-        List<String> named = head.query().parameters().stream()
-                .map(Query.Parameter::name)
-                .filter(subresources.get(level)::contains)
-                .distinct()
-                .toList();
+        List<String> named = new ArrayList<>();
+        for (Query.Parameter parameter : head.query().parameters()) {
+            if (subresources.get(level).contains(parameter.name()) && !named.contains(parameter.name())) {
+                named.add(parameter.name());
+            }
+        }
         if (named.size() > 1) {
             throw S3Exception.invalidArgument(
                     "Conflicting query string parameters: " + String.join(", ", named), "ResourceType", named.get(0));

@@ -22,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
@@ -309,12 +310,16 @@ public final class SignatureV4Verifier {
 
     /** Host and all x-amz-* headers must be signed, so that a proxy cannot change them. */
     private static void checkSignedHeaders(RequestHead head, SignatureClaim claim) {
-        List<String> unsigned = head.headers().names().stream()
-                .map(name -> name.toLowerCase(Locale.ROOT))
-                .filter(name -> name.equals("host") || name.startsWith("x-amz-"))
-                .filter(name -> !claim.isPresigned() || !name.equals(CONTENT_SHA256))
-                .filter(name -> !claim.signedHeaders().contains(name))
-                .toList();
+        List<String> unsigned = new ArrayList<>();
+        for (String header : head.headers().names()) {
+            String name = header.toLowerCase(Locale.ROOT);
+            boolean isExempt = claim.isPresigned() && name.equals(CONTENT_SHA256);
+            if ((name.equals("host") || name.startsWith("x-amz-"))
+                    && !isExempt
+                    && !claim.signedHeaders().contains(name)) {
+                unsigned.add(name);
+            }
+        }
         if (!unsigned.isEmpty() || claim.signedHeaders().size() > MAX_SIGNED_HEADERS) {
             throw new S3Exception(
                             S3ErrorCode.ACCESS_DENIED,

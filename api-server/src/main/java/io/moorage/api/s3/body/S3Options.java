@@ -93,7 +93,8 @@ public final class S3Options {
         for (String header : headers.names()) {
             String name = header.toLowerCase(Locale.ROOT);
             checkChecksumName(name);
-            if (NOT_IMPLEMENTED.stream().anyMatch(name::startsWith)
+            if (name.startsWith("x-amz-")
+                    && NOT_IMPLEMENTED.stream().anyMatch(name::startsWith)
                     && !headers.first(name).orElse("").equals("global")) {
                 throw S3Exception.notImplemented("The header " + name + " is not implemented; omit it.");
             }

@@ -4,7 +4,6 @@ import io.moorage.protocol.PercentCoding;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** The decoded parameters of a query string, in the order of the request. Immutable. */
 public final class Query {
@@ -92,15 +91,24 @@ public final class Query {
      * @param without name of a parameter to leave out, such as X-Amz-Signature
      */
     public String canonical(String without) {
-        return parameters.stream()
-                .filter(parameter -> !parameter.name().equals(without))
-                .map(parameter ->
-                        new Parameter(PercentCoding.encode(parameter.name()), PercentCoding.encode(parameter.value())))
-                .sorted((a, b) -> a.name().equals(b.name())
-                        ? a.value().compareTo(b.value())
-                        : a.name().compareTo(b.name()))
-                .map(parameter -> parameter.name() + "=" + parameter.value())
-                .collect(Collectors.joining("&"));
+        List<Parameter> encoded = new ArrayList<>();
+        for (Parameter parameter : parameters) {
+            if (!parameter.name().equals(without)) {
+                encoded.add(
+                        new Parameter(PercentCoding.encode(parameter.name()), PercentCoding.encode(parameter.value())));
+            }
+        }
+        encoded.sort((a, b) -> a.name().equals(b.name())
+                ? a.value().compareTo(b.value())
+                : a.name().compareTo(b.name()));
+        StringBuilder text = new StringBuilder();
+        for (Parameter parameter : encoded) {
+            text.append(text.length() == 0 ? "" : "&")
+                    .append(parameter.name())
+                    .append('=')
+                    .append(parameter.value());
+        }
+        return text.toString();
     }
 
     /**

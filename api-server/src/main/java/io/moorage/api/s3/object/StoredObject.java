@@ -84,13 +84,16 @@ public record StoredObject(Entry entry) {
      * ends with a dash and a number, from which clients conclude that it is no MD5.
      */
     public String etag() {
-        return facts().flatMap(ContentFacts::etag)
-                .or(() -> entry.getDigestsList().stream()
-                        .filter(digest -> digest.getAlgorithm().equals(MD5))
-                        .map(Digest::getValue)
-                        .map(md5 -> HexFormat.of().formatHex(md5.toByteArray()))
-                        .findFirst())
-                .orElseGet(() -> String.format(Locale.ROOT, "%032x-1", entry.getVersion()));
+        Optional<String> stored = facts().flatMap(ContentFacts::etag);
+        if (stored.isPresent()) {
+            return stored.get();
+        }
+        for (Digest digest : entry.getDigestsList()) {
+            if (digest.getAlgorithm().equals(MD5)) {
+                return HexFormat.of().formatHex(digest.getValue().toByteArray());
+            }
+        }
+        return String.format(Locale.ROOT, "%032x-1", entry.getVersion());
     }
 
     public String quotedEtag() {
