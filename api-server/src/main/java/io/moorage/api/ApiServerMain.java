@@ -77,6 +77,7 @@ public final class ApiServerMain {
                     users,
                     plane.tokenVerifier());
             client.extentCache().ifPresent(server::export);
+            server.export(client.callCounts());
             server.start();
             CountDownLatch stopped = new CountDownLatch(1);
             Runtime.getRuntime()

@@ -6,6 +6,7 @@ import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.kv.GroupKv;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.LeaseRenewer;
+import io.moorage.client.rpc.CallCounts;
 import io.moorage.client.rpc.ChangeCalls;
 import io.moorage.client.rpc.ClusterAdmin;
 import io.moorage.client.rpc.ExtentCalls;
@@ -90,6 +91,10 @@ public final class MoorageClient implements AutoCloseable {
     /** Reads the extents of a volume as they are stored. For relocations, as are the next three. */
     public StoredReader storedReader(VolumeRef volume) {
         return new StoredReader(volume, 0, directory, channels);
+    }
+
+    public CallCounts callCounts() {
+        return channels.callCounts();
     }
 
     public ContentWriter contentWriter() {

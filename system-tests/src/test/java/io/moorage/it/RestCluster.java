@@ -30,6 +30,7 @@ final class RestCluster extends ApiServerFixture {
         ExtentCache cache = ExtentCache.start(CacheSettings.inMemory(CacheSettings.MIN_BYTES));
         client.setExtentCache(cache);
         server.export(cache);
+        server.export(client.callCounts());
     }
 
     private static GroupId group(MoorageClient client) {

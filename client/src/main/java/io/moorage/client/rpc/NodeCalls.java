@@ -215,6 +215,7 @@ final class NodeCalls implements AutoCloseable {
 
         /** Queues a call for the next {@link #startSending}. Its answer has failed already if there is no room. */
         synchronized Sent enqueue(Call.Builder call) {
+            channels.callCounts().add(call.getCallCase());
             long id = nextId++;
             CompletableFuture<Answer> answer = new CompletableFuture<>();
             if (state == State.BROKEN) {

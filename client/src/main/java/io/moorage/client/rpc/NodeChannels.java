@@ -34,6 +34,7 @@ public final class NodeChannels implements AutoCloseable {
     private final ReadBudget readBudget;
     private final ReplicaOrder replicaOrder = new ReplicaOrder();
     private final ColdTier coldTier = new ColdTier();
+    private final CallCounts callCounts = new CallCounts();
     private volatile Supplier<ClusterKeys> clusterKeys = () -> ClusterKeys.NONE;
     private volatile Optional<ExtentCache> extentCache = Optional.empty();
 
@@ -60,6 +61,10 @@ public final class NodeChannels implements AutoCloseable {
     /** Memory for extents that arrive on the bulk connections. */
     public ReadBudget readBudget() {
         return readBudget;
+    }
+
+    public CallCounts callCounts() {
+        return callCounts;
     }
 
     public ReplicaOrder replicaOrder() {
