@@ -168,6 +168,9 @@ public final class VolumeMounts {
                             case CHANGE_KIND_AMENDED -> change.getPreviousVersion();
                             default -> change.getVersion();
                         });
+        if (change.getFileVersion() != 0) {
+            invalidation.setVersion(change.getFileVersion());
+        }
         if (change.getParentId() != 0) {
             invalidation.setParentId(change.getParentId()).setName(TreePaths.name(change.getKey()));
         }

@@ -58,8 +58,8 @@ public final class FileModes {
                 time.getNanos());
     }
 
-    /** Returns the fields that a copy of a file gets too: all but the id and the change time. */
+    /** Returns the fields that a copy of a file gets too: all but the id, the change time and the links. */
     public static PosixFields portable(PosixFields fields) {
-        return fields.toBuilder().clearFileId().clearChanged().build();
+        return fields.toBuilder().clearFileId().clearChanged().clearLinks().build();
     }
 }

@@ -65,6 +65,7 @@ final class ApplyContext {
     final CloneOperations clones;
     final Emigration emigration;
     final FileTree tree;
+    final HardLinks links;
     final TreeBuild treeBuild;
     final RangeLocks locks;
     final Exclusions exclusions;
@@ -118,6 +119,7 @@ final class ApplyContext {
         this.clones = new CloneOperations(this, entries, pins);
         this.transactions = new TransactOperations(this, entries);
         this.tree = new FileTree(this, entries);
+        this.links = new HardLinks(this, entries);
         this.treeBuild = new TreeBuild(this, entries);
         this.locks = new RangeLocks(this);
         this.exclusions = new Exclusions(this);
@@ -262,6 +264,7 @@ final class ApplyContext {
             case OPERATION_NOT_SET -> throw new AssertionError("the validator refuses it");
         }
         tree.settle();
+        links.settle();
         return result;
     }
 

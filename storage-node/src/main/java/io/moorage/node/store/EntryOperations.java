@@ -151,9 +151,10 @@ final class EntryOperations {
         entry.addAllExtents(old.getExtentsList().subList(0, first));
         addContent(volume, joined, true, entry);
         entry.addAllExtents(old.getExtentsList().subList(first + join.getExtentsCount(), old.getExtentsCount()));
-        entries.rewrite(volume, key, stored, entry.build());
+        Entry rewritten = entries.rewrite(volume, key, stored, entry.build());
         entries.references().exchange(volume, stored.getExtentsList(), old.getExtentsList());
         former.forEach(extent -> entries.references().release(volume, extent));
+        context.links.shareLayout(volume, new MountedFiles.Found(join.getKey(), rewritten));
     }
 
     /** Returns where in an entry's extents others begin; -1 if nowhere. */

@@ -90,6 +90,23 @@ final class Exclusions {
         refuseUnless(holderOfTree(volume.id, key), session);
     }
 
+    /** As {@link #checkKey}, for a name of a file with hard links, which may be one that a session keeps. */
+    void checkName(VolumeState volume, String key, long session) {
+        refuseUnless(holderOfName(volume, key), session);
+    }
+
+    /** Returns the exclusive session that holds or keeps a name of a file with hard links; null if there is none. */
+    @Nullable
+    Lease holderOfName(VolumeState volume, String key) {
+        long keeper = MountedFiles.keeperOf(key);
+        return keeper == NO_SESSION
+                ? holderOf(volume.id, key)
+                : context.leases.exclusive(volume.id).values().stream()
+                        .filter(session -> session.getId() == keeper)
+                        .findFirst()
+                        .orElse(null);
+    }
+
     /** Whether the end of a lease would delete a key in a held directory. */
     boolean holdsKeyOf(VolumeState volume, Lease lease) {
         return !context.leases.exclusive(volume.id).isEmpty()

@@ -66,7 +66,7 @@ final class FileFields {
         // A new content must not run with the rights that were given to the old one.
         int mode =
                 isDirectory(entry) ? replaced.getMode() : replaced.getMode() & ~(FileModes.SETUID | FileModes.SETGID);
-        return replaced.toBuilder().setMode(mode).setModified(time(entry.getModifiedAtMs()));
+        return replaced.toBuilder().clearLinks().setMode(mode).setModified(time(entry.getModifiedAtMs()));
     }
 
     /** Applies the metadata of an entry to its fields, and makes the type one that the entry can have. */
@@ -213,6 +213,7 @@ final class FileFields {
         return !one.hasPosix()
                 || !other.hasPosix()
                 || (FileModes.portable(one.getPosix()).equals(FileModes.portable(other.getPosix()))
+                        && HardLinks.tagOf(one) == HardLinks.tagOf(other)
                         && one.getImplied() == other.getImplied());
     }
 }

@@ -4,6 +4,7 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.ChangeFeedWriter.Cause;
+import io.moorage.node.store.HardLinks.Arrival;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
@@ -13,13 +14,16 @@ import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeKind;
 import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Copy;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.PosixFields;
+import io.moorage.protocol.v1.Precondition;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +87,11 @@ final class FileTree {
     private Writer writer = Writer.CLIENT;
     private boolean isSettling;
 
+    /** The tag that the command gives its file; 0 = none. */
+    private long broughtTag;
+
+    private boolean copiesDirectory;
+
     FileTree(ApplyContext context, CurrentEntries entries) {
         this.context = context;
         this.entries = entries;
@@ -99,6 +108,26 @@ final class FileTree {
             case BUILD_TREE -> Writer.BUILD;
             default -> reproduces ? Writer.COPY : Writer.CLIENT;
         };
+        Copy copy = command.hasCopyAsOf() ? command.getCopyAsOf().getCopy() : command.getCopy();
+        copiesDirectory = copy.getFrom().endsWith("/");
+        Precondition target = switch (command.getOperationCase()) {
+            case PUT -> command.getPut().getPrecondition();
+            case COMPOSE -> command.getCompose().getPrecondition();
+            default -> copy.getTarget();
+        };
+        broughtTag = target.getLinkTag();
+        if (broughtTag != 0 && context.format() >= StoreLimits.LINK_FORMAT) {
+            writer = Writer.COPY;
+        }
+    }
+
+    /** Whether later commands may bring more names of a file that has only one now. */
+    boolean mayAddNames(VolumeState volume) {
+        return reproduces() || isBuildStep() || volume.tree.getBuilding();
+    }
+
+    boolean isBuildStep() {
+        return writer == Writer.BUILD;
     }
 
     private boolean reproduces() {
@@ -164,10 +193,31 @@ final class FileTree {
 
     /** Returns an entry as it is to be stored: with its fields and its id. Creates the directories above it. */
     Entry adopt(VolumeState volume, byte[] keyBytes, @Nullable Entry old, Entry now, Cause cause) {
-        if (volume.tree == null || Keys.isHidden(keyBytes)) {
-            return now;
+        boolean hasLinks = context.format() >= StoreLimits.LINK_FORMAT;
+        long tag = hasLinks ? tagFor(volume, keyBytes, now, cause) : 0;
+        Entry tagged = hasLinks ? HardLinks.withTag(now, tag) : now;
+        return volume.tree == null || Keys.isHidden(keyBytes)
+                ? tagged
+                : place(volume, Keys.text(keyBytes), old, tagged, cause, tag);
+    }
+
+    /** Returns the tag that an entry may have. Any other write by key makes the key a file of its own. */
+    private long tagFor(VolumeState volume, byte[] key, Entry now, Cause cause) {
+        long own = HardLinks.tagOf(now);
+        if (writer == Writer.MOUNT) {
+            return own;
+        } else if (Keys.isHidden(key) || now.getKind() != EntryKind.ENTRY_KIND_FILE) {
+            return 0;
+        } else if (writer == Writer.RESTORE || cause.kind() == ChangeKind.CHANGE_KIND_RENAMED_TO) {
+            return own;
+        } else if (copiesDirectory) {
+            // As `cp -a` does: the copies are linked with each other, and not with their originals.
+            return own == 0 ? 0 : context.links.newTag(volume, own);
         }
-        String key = Keys.text(keyBytes);
+        return broughtTag;
+    }
+
+    private Entry place(VolumeState volume, String key, @Nullable Entry old, Entry now, Cause cause, long tag) {
         boolean isKnown = FileIndex.idOf(old) != 0
                 && (!volume.tree.getBuilding() || FileIndex.confirms(context.transaction, volume.id, key, old));
         PosixFields former = isKnown && old != null ? old.getPosix() : PosixFields.getDefaultInstance();
@@ -182,20 +232,44 @@ final class FileTree {
             return withoutId(now);
         }
         FileFields.complete(fields, now);
-        boolean isDeferredCreation = context.deferredTimeMs != 0 && old == null && cause.equals(Cause.PUT);
-        if (isDeferredCreation || (cause.kind() == ChangeKind.CHANGE_KIND_RENAMED_TO && now.hasPosix())) {
+        boolean isRenamed = cause.kind() == ChangeKind.CHANGE_KIND_RENAMED_TO && now.hasPosix();
+        boolean isWritten = writer == Writer.MOUNT && old != null && !isRenamed;
+        boolean arrives = tag != 0 && !isWritten;
+        if (arrives) {
+            fields.getLinksBuilder().setTag(tag);
+            Arrival arrival = isRenamed ? Arrival.MOVED : writer == Writer.MOUNT ? Arrival.LINKED : Arrival.REPRODUCED;
+            Entry joined = context.links.join(
+                    volume, key, now.toBuilder().setPosix(fields).build(), arrival);
+            if (joined != null) {
+                entries.references().exchange(volume, now.getExtentsList(), joined.getExtentsList());
+                return joined;
+            }
+        }
+        // A mount brings the id of a file that it has created in its log, or that has had no name.
+        boolean bringsId = (context.deferredTimeMs != 0 || (writer == Writer.MOUNT && fields.getFileId() != 0))
+                && old == null
+                && cause.equals(Cause.PUT);
+        if (bringsId || isRenamed) {
             fields.setFileId(FileIndex.claim(context.transaction, volume, key, fields.getFileId()));
         } else {
             boolean isReserved = writer == Writer.RESTORE
                     && FileIndex.idOf(now) != former.getFileId()
                     && FileIndex.confirms(context.transaction, volume.id, key, now);
             // The kernel cannot change the type of an inode.
-            boolean staysTheFile = FileModes.type(fields) == formerType && !replacesBytes(old, now, cause);
+            boolean staysTheFile = FileModes.type(fields) == formerType
+                    && !replacesBytes(old, now, cause)
+                    && (isWritten || context.links.otherKeys(volume, key, old).isEmpty());
+            if (staysTheFile && !isWritten && former.hasLinks()) {
+                FileIndex.removeTag(context.transaction, volume.id, HardLinks.tagOf(old), former.getFileId());
+            }
             if (!isReserved) {
                 fields.setFileId(
                         staysTheFile ? former.getFileId() : FileIndex.claim(context.transaction, volume, key, 0));
             }
             fields.setChanged(FileFields.time(context.fileTimeMs()));
+        }
+        if (arrives) {
+            context.links.begin(volume, fields, now.getVersion());
         }
         return now.toBuilder()
                 .setPosix(fields)
@@ -221,10 +295,10 @@ final class FileTree {
     }
 
     private static Entry withoutId(Entry entry) {
-        return FileIndex.idOf(entry) == 0
+        return FileIndex.idOf(entry) == 0 && HardLinks.tagOf(entry) == 0
                 ? entry
                 : entry.toBuilder()
-                        .setPosix(entry.getPosix().toBuilder().clearFileId())
+                        .setPosix(entry.getPosix().toBuilder().clearFileId().clearLinks())
                         .build();
     }
 
@@ -239,8 +313,18 @@ final class FileTree {
             PosixFields.Builder fields = entry.hasPosix()
                     ? entry.getPosix().toBuilder()
                     : FileFields.inherited(parent, entry).setChanged(FileFields.time(entry.getModifiedAtMs()));
-            FileFields.complete(fields, entry)
-                    .setFileId(FileIndex.claim(context.transaction, volume, key, FileIndex.idOf(entry)));
+            FileFields.complete(fields, entry);
+            boolean hasTag = HardLinks.tagOf(entry) != 0 && context.format() >= StoreLimits.LINK_FORMAT;
+            Entry joined = hasTag ? context.links.join(volume, key, entry, Arrival.MOVED) : null;
+            if (joined != null) {
+                Entry stored = entries.rewrite(volume, Keys.utf8(key), entry, joined);
+                entries.references().exchange(volume, entry.getExtentsList(), joined.getExtentsList());
+                return stored;
+            }
+            fields.setFileId(FileIndex.claim(context.transaction, volume, key, FileIndex.idOf(entry)));
+            if (hasTag) {
+                context.links.begin(volume, fields, Math.min(HardLinks.fileVersion(entry), entry.getVersion()));
+            }
             // A clone that was not mountable may have deleted all keys of an implied directory, and nothing would
             // remove that.
             attached = entry.toBuilder()
@@ -297,8 +381,8 @@ final class FileTree {
             return;
         }
         String key = Keys.text(keyBytes);
-        if (old != null) {
-            FileIndex.remove(context.transaction, volume.id, key, old);
+        if (old != null && FileIndex.remove(context.transaction, volume.id, key, old)) {
+            context.links.removed(volume, key, old);
         }
         if (!Keys.isHidden(keyBytes)) {
             unsettle(volume, TreePaths.parent(key)).child = key;
@@ -323,6 +407,12 @@ final class FileTree {
             return;
         }
         change.setFileId(FileIndex.idOf(now == null ? old : now));
+        if (now == null ? HardLinks.otherNames(old) > 0 : HardLinks.tagOf(now) != 0) {
+            change.setFileVersion((now == null ? Objects.requireNonNull(old) : now)
+                    .getPosix()
+                    .getLinks()
+                    .getFileVersion());
+        }
         if (changesName(old, now) && change.getFileId() != 0) {
             String parent = TreePaths.parent(change.getKey());
             change.setReplacedFileId(now == null ? 0 : FileIndex.idOf(old))

@@ -139,6 +139,7 @@ final class LargeRestore {
         page.keys().forEach(each -> operation.write(volume, each));
         // Not at the end of the command, when the volume may no longer be half restored.
         context.tree.settle();
+        context.links.settle();
         volume.restore = volume.restore.toBuilder().setStartAfter(page.next()).build();
         if (!page.next().isEmpty()) {
             return;

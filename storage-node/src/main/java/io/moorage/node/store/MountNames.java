@@ -23,6 +23,7 @@ import io.moorage.protocol.v1.MoveCall;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.RemoveCall;
 import io.moorage.protocol.v1.Rename;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
@@ -106,7 +107,58 @@ final class MountNames {
 
     void link(LinkCall link) {
         Found file = files.byId(link.getFileId());
-        throw new MountRefusal(MountError.MOUNT_ERROR_INVALID, "file " + file.id() + " cannot be linked");
+        Found directory = MountedFiles.requireDirectory(files.byId(link.getDirectoryId()));
+        String key = MountedFiles.childKey(directory, link.getName(), false);
+        if (files.child(directory, link.getName()) != null) {
+            throw exists(key);
+        }
+        if (file.isDirectory()) {
+            throw MountedFiles.isDirectory(file.key());
+        }
+        checkAllNames(context, volume, files, file, session);
+        context.exclusions.checkKey(volume, key, session.getId());
+        if (HardLinks.otherNames(file.entry()) + 1 >= StoreLimits.MAX_LINKS) {
+            throw new MountRefusal(
+                    MountError.MOUNT_ERROR_TOO_MANY_LINKS,
+                    "file " + file.id() + " has " + StoreLimits.MAX_LINKS + " names, and can have no more; copy it");
+        }
+        volume.checkQuota(1, file.isUnlinked() ? 0 : file.entry().getSize());
+        Entry original = file.isUnlinked() ? file.entry() : context.links.tag(volume, file);
+        if (file.isUnlinked()) {
+            entries.replaceKeepingReferences(volume, file.storedKey(), original, null, Cause.DELETED);
+        } else {
+            entries.shareExtents(volume, file.storedKey(), original);
+        }
+        // With the time of the original, a lifecycle rule might delete the name at once.
+        Entry.Builder name = original.toBuilder()
+                .setVersion(context.version)
+                .setCreatedAtMs(context.timeMs)
+                .setModifiedAtMs(context.timeMs)
+                .clearLeaseId()
+                .clearLock();
+        name.getPosixBuilder().setChanged(FileFields.time(context.fileTimeMs()));
+        entries.replace(volume, Keys.utf8(key), null, name.build(), Cause.PUT);
+        describeParents(directory, directory);
+        response.setFile(describe(key));
+    }
+
+    /** Checks that a session may change a file, or give it another name. */
+    static void checkAllNames(ApplyContext context, VolumeState volume, MountedFiles files, Found file, Lease session) {
+        files.checkAllNamesInside(file);
+        context.exclusions.checkKey(volume, file.key(), session.getId());
+        context.links
+                .otherKeys(volume, file.key(), file.entry())
+                .forEach(key -> context.exclusions.checkName(volume, key, session.getId()));
+    }
+
+    private MountedFile.Builder describe(String key) {
+        return files.describe(new Found(key, context.currentEntry(volume.id, Keys.utf8(key))));
+    }
+
+    /** Describes a file that has lost one of its names, if the mount can still use it. */
+    private Optional<MountedFile.Builder> describeRest(Found file) {
+        return Optional.ofNullable(HardLinks.tagOf(file.entry()) == 0 ? null : files.find(file.id()))
+                .map(files::describe);
     }
 
     private static void checkType(int type, ByteString target) {
@@ -143,9 +195,10 @@ final class MountNames {
             entries.replace(volume, file.storedKey(), file.entry(), null, Cause.DELETED);
         }
         describeParents(directory, directory);
+        describeRest(file).ifPresent(response::setFile);
     }
 
-    /** Returns whether the file stays for the session. */
+    /** Returns whether the file stays for the session, because the mount has it open and loses its last name for it. */
     private boolean checkRemovable(Found file, boolean mustBeDirectory, long keepFileId) {
         if (mustBeDirectory) {
             MountedFiles.requireDirectory(file);
@@ -159,7 +212,10 @@ final class MountNames {
             throw MountedFiles.isDirectory(file.key());
         }
         checkChangeable(file);
-        boolean isKept = !file.isDirectory() && file.id() == keepFileId;
+        boolean isKept = !file.isDirectory()
+                && file.id() == keepFileId
+                && context.links.otherKeys(volume, file.key(), file.entry()).stream()
+                        .noneMatch(key -> files.isInside(key) || MountedFiles.keeperOf(key) == session.getId());
         if (isKept) {
             checkRoomToKeep();
         }
@@ -187,7 +243,12 @@ final class MountNames {
                 .clearLock();
         kept.getPosixBuilder().setChanged(FileFields.time(context.fileTimeMs()));
         entries.replaceKeepingReferences(volume, file.storedKey(), file.entry(), null, Cause.DELETED);
-        return storeUnlinked(file.id(), kept.build());
+        if (HardLinks.tagOf(file.entry()) == 0) {
+            return storeUnlinked(file.id(), kept.build());
+        }
+        String key = MountedFiles.keptKey(file.id(), session.getId());
+        FileIndex.add(context.transaction, volume.id, file.id(), key);
+        return new Found(key, entries.replace(volume, Keys.utf8(key), null, kept.build(), Cause.PUT));
     }
 
     private Found storeUnlinked(long id, Entry entry) {
@@ -197,8 +258,8 @@ final class MountNames {
     }
 
     void release(long fileId) {
-        Found file = files.find(fileId);
-        if (file != null && file.isUnlinked()) {
+        Found file = files.findKept(fileId);
+        if (file != null) {
             entries.replace(volume, file.storedKey(), file.entry(), null, Cause.DELETED);
         }
     }
@@ -212,7 +273,7 @@ final class MountNames {
         if (target != null && move.getNoReplace()) {
             throw exists(key);
         }
-        if (key.equals(source.key())) {
+        if (key.equals(source.key()) || (target != null && target.id() == source.id())) {
             response.setFile(files.describe(source));
             return;
         }
@@ -236,13 +297,20 @@ final class MountNames {
                     Keys.utf8(key),
                     target == null || isKept ? null : target.entry());
         }
-        response.setFile(noteMove(source.id(), key));
+        MountedFile.Builder moved = noteMove(key);
         describeParents(from, to);
+        response.setFile(HardLinks.tagOf(source.entry()) == 0 ? moved : describe(key));
+        if (target != null) {
+            describeRest(target).ifPresent(response::addFiles);
+        }
     }
 
     /** Sets the change time of a file that has got a new key, and describes it. */
-    private MountedFile.Builder noteMove(long id, String key) {
-        Entry moved = files.byId(id).entry();
+    private MountedFile.Builder noteMove(String key) {
+        Entry moved = context.currentEntry(volume.id, Keys.utf8(key));
+        if (HardLinks.tagOf(moved) != 0) {
+            context.links.touch(volume, moved);
+        }
         Entry.Builder changed = moved.toBuilder();
         changed.getPosixBuilder().setChanged(FileFields.time(context.fileTimeMs()));
         return files.describe(new Found(key, entries.rewrite(volume, Keys.utf8(key), moved, changed.build())));
@@ -262,8 +330,10 @@ final class MountNames {
         String secondKey = placeOf(
                 first, second, MountedFiles.childKey(firstDirectory, call.getFirstName(), second.isDirectory()));
         trees.exchange(volume, first.key(), firstKey, second.key(), secondKey);
-        response.setFile(noteMove(first.id(), firstKey)).addFiles(noteMove(second.id(), secondKey));
+        noteMove(firstKey);
+        noteMove(secondKey);
         describeParents(firstDirectory, secondDirectory);
+        response.setFile(describe(firstKey)).addFiles(describe(secondKey));
     }
 
     /** Checks that a file can take the place of another one, under a key. Returns that key. */
@@ -287,8 +357,14 @@ final class MountNames {
         }
         byte[] from = Keys.entry(volume.id, directory.storedKey());
         int targetBytes = Keys.utf8(target).length;
+        long otherNames = 0;
         try (Cursor cursor = context.transaction.range(Family.HEAD, from, Keys.after(from))) {
             for (int count = 0; cursor.valid(); cursor.next(), count++) {
+                otherNames += HardLinks.otherNames(ApplyContext.parseEntry(cursor.value()));
+                if (otherNames > HardLinks.MAX_MOVED_NAMES) {
+                    throw new MountRefusal(
+                            MountError.MOUNT_ERROR_TREE_TOO_LARGE, HardLinks.tooManyToMove(directory.key()));
+                }
                 if (count > StoreLimits.MAX_MOVED_BY_MOUNT) {
                     throw new MountRefusal(
                             MountError.MOUNT_ERROR_TREE_TOO_LARGE,
@@ -307,6 +383,7 @@ final class MountNames {
 
     private void describeParents(Found one, Found other) {
         context.tree.settle();
+        context.links.settle();
         LongStream.of(one.id(), other.id())
                 .distinct()
                 .forEach(id -> response.addParents(files.describe(files.byId(id))));

@@ -182,14 +182,14 @@ final class MountOperations {
 
         private Found writable(long fileId, Lease session) {
             Found file = files.byId(fileId);
-            context.exclusions.checkKey(volume, file.key(), session.getId());
+            MountNames.checkAllNames(context, volume, files, file, session);
             return file;
         }
 
         private void apply(RangeWrites.Plan plan) {
             Found written = new Found(plan.file().key(), plan.change().get());
             response.setFile(files.describe(written)
-                    .setPreviousVersion(plan.file().entry().getVersion()));
+                    .setPreviousVersion(HardLinks.fileVersion(plan.file().entry())));
         }
 
         /** Unlocking needs no file: it may have been deleted or moved away since it was locked. */

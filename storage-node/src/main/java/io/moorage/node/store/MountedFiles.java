@@ -24,6 +24,7 @@ import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -134,23 +135,80 @@ final class MountedFiles {
         return found;
     }
 
-    /** Returns null if there is no such file, or the call may not use it. */
+    /** Finds a file by a name in the mounted directory, or else as the session keeps it. Returns null if the call may not use it. */
     @Nullable
     Found find(long id) {
-        String key = id == TreePaths.ROOT_ID ? "" : FileIndex.keyOf(reader, volume, id);
-        Found found = key == null ? null : byKey(key);
-        return found != null
-                        && (found.isUnlinked()
-                                ? isOwnSession(found.entry.getLeaseId())
-                                : found.key.startsWith(call.getRoot()))
-                ? found
-                : null;
+        List<String> keys = id == TreePaths.ROOT_ID ? List.of("") : FileIndex.keysOf(reader, volume, id);
+        for (String key : keys) {
+            if (isInside(key)) {
+                return byKey(key);
+            }
+        }
+        return findKept(keys);
+    }
+
+    /** Returns the entry under which the session keeps a file without a name, or null. */
+    @Nullable
+    Found findKept(long id) {
+        return findKept(FileIndex.keysOf(reader, volume, id));
+    }
+
+    private @Nullable Found findKept(List<String> keys) {
+        for (String key : keys) {
+            Found found = key.startsWith(TreePaths.UNLINKED) ? byKey(key) : null;
+            if (found != null && isOwnSession(found.entry.getLeaseId())) {
+                return found;
+            }
+        }
+        return null;
+    }
+
+    boolean isInside(String key) {
+        return !KeyRules.isHidden(key) && key.startsWith(call.getRoot());
+    }
+
+    /** Returns the hidden key under which a session keeps a file that has other keys. Several sessions may keep such a file. */
+    static String keptKey(long fileId, long session) {
+        return TreePaths.UNLINKED + fileId + "-" + session;
+    }
+
+    /** Returns the session in a {@link #keptKey}; 0 for any other key. */
+    static long keeperOf(String key) {
+        int dash = key.startsWith(TreePaths.UNLINKED) ? key.indexOf('-') : -1;
+        return dash < 0 ? 0 : Long.parseLong(key.substring(dash + 1));
+    }
+
+    /** A file that another exclusive mount keeps open counts as outside too, because it must not change under that mount. */
+    private boolean hasNameOutside(Found file) {
+        if (HardLinks.tagOf(file.entry) == 0 || call.getStateVersion() != 0) {
+            return false;
+        }
+        return FileIndex.keysOf(reader, volume, file.id()).stream()
+                .anyMatch(key -> KeyRules.isHidden(key)
+                        ? keeperOf(key) != call.getSession()
+                                && lease(keeperOf(key)).hasExclusion()
+                        : !isInside(key));
+    }
+
+    /** Checks that the call may change a file, or give it another name. */
+    void checkAllNamesInside(Found file) {
+        if (hasNameOutside(file)) {
+            throw new MountRefusal(
+                    MountError.MOUNT_ERROR_DENIED,
+                    "file " + file.id() + " has a hard link outside the mounted directory;"
+                            + " replace it by a copy, or mount a directory that has all its names");
+        }
     }
 
     private boolean isOwnSession(long id) {
-        byte[] lease = id == call.getSession() ? reader.get(Family.LEASES, Keys.lease(volume, id)) : null;
-        return lease != null
-                && Invariant.parse("a lease", Lease.parser(), lease).getHolder().equals(holder);
+        Lease lease = id == call.getSession() ? lease(id) : Lease.getDefaultInstance();
+        return lease.getId() != 0 && lease.getHolder().equals(holder);
+    }
+
+    /** Returns the default instance if there is no such lease. */
+    private Lease lease(long id) {
+        byte[] lease = reader.get(Family.LEASES, Keys.lease(volume, id));
+        return lease == null ? Lease.getDefaultInstance() : Invariant.parse("a lease", Lease.parser(), lease);
     }
 
     private static MountRefusal stale(String file) {
@@ -224,7 +282,8 @@ final class MountedFiles {
 
     MountedFile.Builder describe(Found file) {
         Entry entry = file.entry;
-        PosixFields.Builder fields = entry.getPosix().toBuilder().setFileId(file.id());
+        PosixFields.Builder fields =
+                entry.getPosix().toBuilder().setFileId(file.id()).clearLinks();
         if (!entry.hasPosix()) {
             FileFields.complete(
                             fields.mergeFrom(
@@ -240,7 +299,9 @@ final class MountedFiles {
                 .setPosix(fields)
                 .setSize(EntryEncryption.plainSize(entry))
                 .setAllocatedBytes(ExtentLists.allocatedBytes(entry.getExtentsList()))
-                .setVersion(entry.getVersion())
+                .setVersion(HardLinks.fileVersion(entry))
+                .setOtherNames(HardLinks.otherNames(entry))
+                .setHasNameOutside(hasNameOutside(file))
                 .setUnlinked(file.isUnlinked());
         if (call.hasLookup() || call.hasStat() || call.hasList()) {
             // The results of changes belong to the store format.

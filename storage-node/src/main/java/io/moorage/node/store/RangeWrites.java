@@ -117,25 +117,25 @@ final class RangeWrites {
     private Plan plan(VolumeState volume, Found file, WriteCall call, Supplier<Splice> content) {
         Entry old = file.entry();
         WriteCall write = resolve(call, old);
-        Entry.Builder next = old.toBuilder().clearImplied();
-        if (write.hasTruncateTo() || write.getRangesCount() > 0) {
-            MountedFiles.checkRegular(file);
-            FileFields.touch(next, context.fileTimeMs());
-        }
-        FileFields.change(next, write.getFields(), context.fileTimeMs(), context.format());
+        Entry.Builder next = withFields(file, write);
+        List<Found> others = context.links.others(volume, file);
+        // Each name has its own attributes, and none may refuse after the first change.
+        others.forEach(other -> withFields(other, write));
         long kept = write.hasTruncateTo() ? write.getTruncateTo() : old.getSize();
         List<WriteRange> ranges = write.getAppend()
                 ? List.of(write.getRanges(0).toBuilder().setOffset(kept).build())
                 : write.getRangesList();
         long size = sizeAfter(kept, ranges);
         if (size == old.getSize() && kept == size && ranges.stream().allMatch(range -> range.getLength() == 0)) {
-            return new Plan(file, 0, () -> entries.amend(volume, file.storedKey(), old, next.build()));
+            return new Plan(file, 0, () -> amend(volume, file, next, others, write));
         }
+        long growth = (size - old.getSize()) * (1 + others.size());
         if (context.deferredTimeMs == 0) {
             // Which refusal comes first belongs to the store format. Deferred writes need room only for their sum.
-            volume.checkQuota(0, size - old.getSize());
+            volume.checkQuota(0, growth);
         }
         entries.checkReplaceable(volume, file.storedKey(), file.key(), old);
+        others.forEach(other -> entries.checkReplaceable(volume, other.storedKey(), other.key(), other.entry()));
         Splice splice = content.get();
         RangeSet<Long> touched = TreeRangeSet.create();
         if (kept != old.getSize() || size > kept) {
@@ -145,17 +145,62 @@ final class RangeWrites {
         List<Extent> opened = open(volume, old, touched).getExtentsList();
         List<Extent> base = kept < old.getSize() ? ExtentLists.cut(opened, 0, kept) : opened;
         Supplier<List<Extent>> arranged = splice.arrange(fresh -> overwrite(base, size, ranges, fresh));
-        return new Plan(
-                file, size - old.getSize(), () -> replace(volume, file, next.setSize(size), arranged.get(), splice));
+        return new Plan(file, growth, () -> {
+            Entry stored = replace(volume, file, next.setSize(size), arranged.get(), splice);
+            for (Found other : others) {
+                Entry.Builder name = follow(other, write, stored).setSize(size);
+                setBytes(name, stored.getExtentsList());
+                entries.replaceKeepingReferences(volume, other.storedKey(), other.entry(), name.build(), Cause.PUT);
+                entries.references().exchange(volume, other.entry().getExtentsList(), stored.getExtentsList());
+            }
+            return stored;
+        });
     }
 
-    private Entry replace(VolumeState volume, Found file, Entry.Builder next, List<Extent> extents, Splice splice) {
+    /** Returns an entry with the fields and the metadata that it has after a write. */
+    private Entry.Builder withFields(Found file, WriteCall write) {
+        Entry.Builder next = file.entry().toBuilder().clearImplied();
+        if (write.hasTruncateTo() || write.getRangesCount() > 0) {
+            MountedFiles.checkRegular(file);
+            FileFields.touch(next, context.fileTimeMs());
+        }
+        FileFields.change(next, write.getFields(), context.fileTimeMs(), context.format());
+        return next;
+    }
+
+    /** Gives another name of a file the fields of the one that was written. It keeps its own tags, lease and count. */
+    private Entry.Builder follow(Found other, WriteCall write, Entry written) {
+        Entry.Builder next = withFields(other, write);
+        next.setPosix(written.getPosix())
+                .getPosixBuilder()
+                .getLinksBuilder()
+                .setOtherNames(HardLinks.otherNames(other.entry()));
+        return next;
+    }
+
+    private Entry amend(VolumeState volume, Found file, Entry.Builder next, List<Found> others, WriteCall write) {
+        context.links.retag(volume, file, next);
+        Entry stored = entries.amend(volume, file.storedKey(), file.entry(), next.build());
+        others.forEach(other -> entries.amend(
+                volume,
+                other.storedKey(),
+                other.entry(),
+                follow(other, write, stored).build()));
+        return stored;
+    }
+
+    private void setBytes(Entry.Builder next, List<Extent> extents) {
         EntryOperations.noteChangedBytes(next, context.format());
         next.setVersion(context.version)
                 .setModifiedAtMs(context.timeMs)
                 .clearLock()
                 .clearExtents()
                 .addAllExtents(extents);
+    }
+
+    private Entry replace(VolumeState volume, Found file, Entry.Builder next, List<Extent> extents, Splice splice) {
+        setBytes(next, extents);
+        context.links.retag(volume, file, next);
         Entry stored =
                 entries.replaceKeepingReferences(volume, file.storedKey(), file.entry(), next.build(), Cause.PUT);
         splice.countReferences(extents);
@@ -172,7 +217,7 @@ final class RangeWrites {
         if (context.format() < StoreLimits.REPLACEMENT_FORMAT) {
             return write;
         }
-        if (write.getRequiredVersion() != 0 && write.getRequiredVersion() != file.getVersion()) {
+        if (write.getRequiredVersion() != 0 && write.getRequiredVersion() != HardLinks.fileVersion(file)) {
             throw new MountRefusal(MountError.MOUNT_ERROR_STALE, "another writer has changed the file");
         }
         long size = write.hasTruncateTo() ? write.getTruncateTo() : file.getSize();
@@ -241,12 +286,13 @@ final class RangeWrites {
                         ExtentPages.around(compact.getOffset(), ExtentLists.length(compact.getExtentsList()))));
         List<Extent> extents = splice.arrange(fresh -> replaceUnchanged(opened, compact, fresh))
                 .get();
-        entries.rewrite(
+        Entry stored = entries.rewrite(
                 volume,
                 Keys.utf8(key),
                 old,
                 old.toBuilder().clearExtents().addAllExtents(extents).build());
         splice.countReferences(extents);
+        context.links.shareLayout(volume, new Found(key, stored));
     }
 
     /** Takes the copy wherever the file still has the bytes that were read. Stored bytes never change, so equal places prove that. */

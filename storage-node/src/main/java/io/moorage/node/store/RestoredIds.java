@@ -43,6 +43,10 @@ final class RestoredIds {
     }
 
     private boolean reserve(VolumeState volume, String path, String formerKey, Entry former) {
+        if (HardLinks.tagOf(former) != 0) {
+            // It finds its file by the tag.
+            return false;
+        }
         long id = FileIndex.idOf(former);
         String key = FileIndex.keyOf(context.transaction, volume.id, id);
         if (key == null || key.equals(formerKey) || !isRestored(path, key) || !TreePaths.isPath(formerKey)) {
@@ -53,6 +57,7 @@ final class RestoredIds {
         if (present == null
                 || FileIndex.idOf(present) != id
                 || present.getLeaseId() != 0
+                || HardLinks.tagOf(present) != 0
                 || FileModes.type(present.getPosix()) != FileModes.type(former.getPosix())
                 || !FileTree.hasSameBytes(present, former)) {
             return false;

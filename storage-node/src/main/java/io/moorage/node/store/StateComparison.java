@@ -37,9 +37,12 @@ final class StateComparison {
     /** The entries of a key in the two states, with their extents; null where the key does not exist. */
     record DifferingKey(byte[] key, Entry from, Entry to) {
         private long recordBytes() {
-            return key.length
-                    + (from == null ? 0 : from.getSerializedSize())
-                    + (to == null ? 0 : to.getSerializedSize());
+            return key.length + bytesOf(from) + bytesOf(to);
+        }
+
+        /** Restoring one name of a file rewrites all of them. */
+        private static long bytesOf(Entry entry) {
+            return entry == null ? 0 : entry.getSerializedSize() * (1L + HardLinks.otherNames(entry));
         }
     }
 

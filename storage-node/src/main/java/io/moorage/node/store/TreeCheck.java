@@ -10,6 +10,7 @@ import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.RangeLock;
 import io.moorage.protocol.v1.Volume;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -49,10 +50,22 @@ final class TreeCheck {
         forEach(Family.DATA, Keys.file(id, 0), Keys.file(id, -1), (key, value) -> {
             long fileId = Keys.fileIdOf(key);
             boolean mayBeReserved = LargeRestore.isWriting(volume.getRestore());
-            if ((FileIndex.idOf(entry(Keys.text(value))) != fileId && !mayBeReserved)
-                    || fileId >= volume.getTree().getNextFileId()) {
-                faults.accept("file id " + fileId + " leads to " + KeyRules.show(Keys.text(value))
-                        + ", which does not have it, or was never given out");
+            List<String> names = FileIndex.keysOf(reader, id, fileId);
+            for (String name : names) {
+                if ((FileIndex.idOf(entry(name)) != fileId && !mayBeReserved)
+                        || fileId >= volume.getTree().getNextFileId()) {
+                    faults.accept("file id " + fileId + " leads to " + KeyRules.show(name)
+                            + ", which does not have it, or was never given out");
+                }
+            }
+            checkLinks(fileId, names);
+        });
+        forEach(Family.DATA, Keys.linkTag(id, 0), Keys.afterLinkTags(id), (key, value) -> {
+            long tag = Keys.fileIdOf(key);
+            long fileId = FileIndex.idOfTag(reader, id, tag);
+            String name = FileIndex.keyOf(reader, id, fileId);
+            if (name == null || HardLinks.tagOf(entry(name)) != tag) {
+                faults.accept("a tag of hard links leads to file " + fileId + ", which does not have it");
             }
         });
         long fragmented = forEach(Family.DATA, Keys.fragmented(id, 0), Keys.fragmented(id, -1), (key, value) -> {});
@@ -61,6 +74,37 @@ final class TreeCheck {
                     + volume.getTree().getFragmentedFiles());
         }
         checkLocks();
+    }
+
+    /** Checks the invariants of {@link HardLinks}. */
+    private void checkLinks(long fileId, List<String> names) {
+        Entry first = entry(names.get(0));
+        if (first == null || FileIndex.idOf(first) != fileId || (names.size() == 1 && HardLinks.tagOf(first) == 0)) {
+            return;
+        }
+        if (FileIndex.idOfTag(reader, id, HardLinks.tagOf(first)) != fileId) {
+            faults.accept("file " + fileId + " has hard links, and no tag that leads to it");
+        }
+        long visible = names.stream().filter(name -> !KeyRules.isHidden(name)).count();
+        Entry expected = sharedPart(first);
+        for (String name : names) {
+            Entry entry = entry(name);
+            if (entry != null
+                    && (!sharedPart(entry).equals(expected)
+                            || HardLinks.otherNames(entry) != visible - (KeyRules.isHidden(name) ? 0 : 1))) {
+                faults.accept(KeyRules.show(name) + " differs from " + KeyRules.show(names.get(0))
+                        + ", or does not count the " + visible + " names of file " + fileId);
+            }
+        }
+    }
+
+    private Entry sharedPart(Entry entry) {
+        Entry.Builder shared = Entry.newBuilder()
+                .setSize(entry.getSize())
+                .setPosix(entry.getPosix())
+                .addAllExtents(ExtentPages.flat(reader, id, entry).getExtentsList());
+        shared.getPosixBuilder().getLinksBuilder().clearOtherNames();
+        return shared.build();
     }
 
     private void checkEntry(String key, Entry entry) {

@@ -28,6 +28,9 @@ final class TreeOperations {
     /** Directories above a key, at most. */
     private static final int MAX_DEPTH = StoreLimits.MAX_KEY_BYTES / 2;
 
+    /** Ends a page of deletions early, because each rewrites the other names of its file. */
+    private static final int MAX_REWRITTEN_NAMES = 10_000;
+
     private record KeyedEntry(byte[] key, Entry entry) {}
 
     /**
@@ -58,6 +61,12 @@ final class TreeOperations {
 
     private TreeChange renameTree(VolumeState volume, Rename rename) {
         Tree tree = tree(volume, rename.getFrom(), rename.getTo(), rename.getTarget(), 0);
+        if (tree.sources.stream()
+                        .mapToLong(source -> HardLinks.otherNames(source.entry))
+                        .sum()
+                > HardLinks.MAX_MOVED_NAMES) {
+            throw Refusal.of(ErrorCode.ERROR_CODE_TOO_LARGE, HardLinks.tooManyToMove(rename.getFrom()));
+        }
         long growth = 0;
         for (KeyedEntry source : tree.sources) {
             byte[] to = moved(source.key, rename.getFrom(), rename.getTo());
@@ -275,8 +284,12 @@ final class TreeOperations {
         List<KeyedEntry> due = volume.tree == null
                 ? found
                 : found.stream().filter(each -> !each.entry.getImplied()).toList();
-        boolean more = found.size() > limit || due.size() > delete.getLimit();
-        List<KeyedEntry> doomed = due.subList(0, Math.min(due.size(), delete.getLimit()));
+        int count = 0;
+        for (int rewritten = 0; count < Math.min(due.size(), delete.getLimit()) && rewritten < MAX_REWRITTEN_NAMES; ) {
+            rewritten += HardLinks.otherNames(due.get(count++).entry);
+        }
+        boolean more = found.size() > limit || due.size() > count;
+        List<KeyedEntry> doomed = due.subList(0, count);
         doomed.forEach(each -> entries.checkReplaceable(volume, each.key, Keys.text(each.key), each.entry));
         doomed.forEach(each -> entries.replace(volume, each.key, each.entry, null, Cause.DELETED));
         return TreeChange.newBuilder().setEntries(doomed.size()).setMore(more).build();

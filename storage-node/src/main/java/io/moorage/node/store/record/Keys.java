@@ -277,7 +277,17 @@ public final class Keys {
                 .array();
     }
 
-    /** Has the key of the file with this id. */
+    /** Has the id of the file with this tag of hard links. */
+    public static byte[] linkTag(long volume, long tag) {
+        return treeRecord(volume, 't', tag, 0).array();
+    }
+
+    /** The first possible record after all of {@link #linkTag}. */
+    public static byte[] afterLinkTags(long volume) {
+        return treeRecord(volume, 'u', 0, 0).array();
+    }
+
+    /** Has the keys of the file with this id. */
     public static byte[] file(long volume, long fileId) {
         return treeRecord(volume, 'f', fileId, 0).array();
     }
@@ -297,7 +307,7 @@ public final class Keys {
         return treeRecord(volume, 's', session, Long.BYTES).putLong(fileId).array();
     }
 
-    /** Returns the file that one of the four records above is about. */
+    /** Returns the file that one of the four records above is about; for {@link #linkTag} the tag. */
     public static long fileIdOf(byte[] record) {
         return ByteBuffer.wrap(record).getLong(record.length - Long.BYTES);
     }

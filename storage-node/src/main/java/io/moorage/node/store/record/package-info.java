@@ -53,7 +53,8 @@
  * <tr><td>DATA</td><td>volume, extent id (16 bytes)</td><td>the bytes of an inline extent, or an {@code ExtentList}, see
  *     {@code ExtentPages}; for another extent the group time
  *     of its last read, see {@code ReadTimes}. Empty in an unfinished clone: the bytes are still in its source</td></tr>
- * <tr><td></td><td>volume, 0 (16 bytes), "f", file id</td><td>the key of that file of a mountable volume, see {@code FileIndex}</td></tr>
+ * <tr><td></td><td>volume, 0 (16 bytes), "f", file id</td><td>the keys of that file of a mountable volume, see {@code FileIndex}</td></tr>
+ * <tr><td></td><td>volume, 0 (16 bytes), "t", tag</td><td>the id of the file with that tag, see {@code HardLinks}</td></tr>
  * <tr><td></td><td>volume, 0 (16 bytes), "c", file id</td><td>empty: the file may need compaction, see {@code RangeWrites}</td></tr>
  * <tr><td></td><td>volume, 0 (16 bytes), "l", file id</td><td>{@code RangeLockList}, see {@code RangeLocks}</td></tr>
  * <tr><td></td><td>volume, 0 (16 bytes), "s", lease, file id</td><td>empty: the session of a mount has locks in the file</td></tr>
