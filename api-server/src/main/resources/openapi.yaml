@@ -162,6 +162,16 @@ paths:
       summary: Receive changes from the volume's other site; only for Moorage's operator
       requestBody: {description: 'A length-delimited StandbyRequest of standby.proto, and then its content', required: true, content: {application/x-protobuf: {}}}
       responses: {'200': {description: A StandbyResponse}, default: {$ref: '#/components/responses/Problem'}}
+  /storage/volumes/{volume}/mounts:
+    parameters: [{$ref: '#/components/parameters/volume'}]
+    get:
+      summary: List the exclusive mounts of a volume, oldest first
+      responses: {'200': {description: Exclusive mounts, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/ExclusiveMount'}}}}}}}, default: {$ref: '#/components/responses/Problem'}}
+  /storage/volumes/{volume}/mounts/{lease}:
+    parameters: [{$ref: '#/components/parameters/volume'}, {name: lease, in: path, required: true, schema: {type: string}}]
+    delete:
+      summary: End the lease of an exclusive mount; the volume never gets the changes that the mount has not sent
+      responses: {'204': {description: Ended}, default: {$ref: '#/components/responses/Problem'}}
   /mounts/{volume}:
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
@@ -695,6 +705,14 @@ components:
       additionalProperties: false
       properties:
         name: {type: string, pattern: '^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$', description: 'Default: the time in UTC'}
+    ExclusiveMount:
+      type: object
+      properties:
+        lease: {type: string}
+        directory: {type: string, description: 'Ends with "/"; empty for the whole volume'}
+        holder: {type: string, description: 'The name that the mount gave itself, and its user'}
+        since: {type: string, format: date-time}
+        remainingMs: {type: integer, format: int64, description: Until the lease runs out unless the mount renews it}
     Snapshot:
       type: object
       properties:

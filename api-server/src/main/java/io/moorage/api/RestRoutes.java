@@ -33,6 +33,7 @@ import io.moorage.api.feed.NotificationTargetsApi;
 import io.moorage.api.feed.WebhooksApi;
 import io.moorage.api.files.FileReads;
 import io.moorage.api.files.FileWrites;
+import io.moorage.api.fs.ExclusiveMountsApi;
 import io.moorage.api.fs.MountsApi;
 import io.moorage.api.history.HistoryApi;
 import io.moorage.api.history.SnapshotsApi;
@@ -76,7 +77,7 @@ final class RestRoutes {
         routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
         routes.addAll(resources(resources));
         routes.addAll(files(volumes));
-        routes.add(post("/mounts/{volume}", WRITES_ENTRIES, new MountsApi(volumes, watchers)::serve));
+        routes.addAll(mounts(volumes, watchers));
         routes.addAll(history(volumes));
         routes.addAll(keys(volumes, watchers));
         routes.addAll(raft(new RaftApi(volumes, watchers, config.keys().defaultVolume())));
@@ -153,6 +154,14 @@ final class RestRoutes {
                 post("/storage/volumes/{volume}/replication", WRITES_ENTRIES, writes::replicate),
                 get("/storage/volumes/{volume}/unreadable", READS_ENTRIES, reads::unreadable),
                 post("/storage/volumes/{volume}/check", MANAGES_VOLUMES, reads::check));
+    }
+
+    private static List<Route> mounts(AuthorizedVolumes volumes, Watchers watchers) {
+        ExclusiveMountsApi exclusive = new ExclusiveMountsApi(volumes);
+        return List.of(
+                post("/mounts/{volume}", WRITES_ENTRIES, new MountsApi(volumes, watchers)::serve),
+                get("/storage/volumes/{volume}/mounts", MANAGES_VOLUMES, exclusive::list),
+                delete("/storage/volumes/{volume}/mounts/{lease}", MANAGES_VOLUMES, exclusive::end));
     }
 
     private static List<Route> history(AuthorizedVolumes volumes) {

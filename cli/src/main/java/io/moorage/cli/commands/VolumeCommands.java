@@ -37,6 +37,8 @@ import picocli.CommandLine.Parameters;
             VolumeCommands.Update.class,
             AnalyzeCommand.class,
             VolumeCommands.Unreadable.class,
+            MountLeaseCommands.Ls.class,
+            MountLeaseCommands.End.class,
             KeyCommands.Encrypt.class,
             KeyCommands.Rotate.class,
             KeyCommands.Erase.class,

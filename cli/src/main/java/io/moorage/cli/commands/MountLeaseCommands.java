@@ -1,0 +1,78 @@
+package io.moorage.cli.commands;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.moorage.cli.CliCommand;
+import io.moorage.cli.ExitCode;
+import io.moorage.cli.Failure;
+import io.moorage.cli.Table;
+import io.moorage.cli.rest.ApiRequest;
+import java.io.IOException;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** The subcommands of {@code volume} for the leases of exclusive mounts. */
+@NullMarked
+final class MountLeaseCommands {
+
+    private MountLeaseCommands() {}
+
+    @Command(name = "mounts", description = "Lists the exclusive mounts of a volume, oldest first.")
+    static final class Ls extends CliCommand {
+        @Parameters(paramLabel = "VOLUME", description = "name of the volume")
+        private String volume = "";
+
+        @Override
+        protected ExitCode run() throws IOException {
+            JsonNode mounts = session.client()
+                    .get(VolumeCommands.path(volume) + "/mounts")
+                    .path("items");
+            if (session.json()) {
+                session.printJson(mounts);
+            } else if (mounts.isEmpty()) {
+                session.info("volume " + volume + " has no exclusive mounts");
+            } else {
+                Table table = new Table().row("LEASE", "DIRECTORY", "SINCE", "HOLDER");
+                mounts.forEach(mount -> table.row(
+                        mount.path("lease").asText(),
+                        volume + ":" + mount.path("directory").asText(),
+                        mount.path("since").asText(),
+                        mount.path("holder").asText()));
+                session.print(table);
+            }
+            return ExitCode.DONE;
+        }
+    }
+
+    @Command(
+            name = "end-mount",
+            description = {
+                "Ends the lease of an exclusive mount, so that others can write to its directory.",
+                "",
+                "The volume never gets the changes that the mount has not sent. It keeps everything up to the last"
+                        + " successful fsync. Programs that use the mount get I/O errors. Unmount it instead if its"
+                        + " machine still runs."
+            })
+    static final class End extends CliCommand {
+        @Parameters(index = "0", paramLabel = "VOLUME", description = "name of the volume")
+        private String volume = "";
+
+        @Parameters(index = "1", paramLabel = "LEASE", description = "id of the lease, from `volume mounts`")
+        private String lease = "";
+
+        @Override
+        protected ExitCode run() throws IOException {
+            if (!lease.matches("[0-9]+")) {
+                throw Failure.usage("LEASE is '" + lease + "'; give a number that `" + session.moorage()
+                        + " volume mounts " + volume + "` lists");
+            }
+            session.client().delete(ApiRequest.of("DELETE", VolumeCommands.path(volume) + "/mounts/" + lease));
+            session.printAnswer(
+                    Map.of("ended", lease),
+                    "ended lease " + lease + " of volume " + volume
+                            + "; changes that its mount had not sent are not in the volume");
+            return ExitCode.DONE;
+        }
+    }
+}
