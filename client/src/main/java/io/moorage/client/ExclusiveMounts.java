@@ -11,6 +11,7 @@ import io.moorage.protocol.v1.BatchCall;
 import io.moorage.protocol.v1.CloseSessionCall;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.DeferredChange;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Lease;
@@ -26,6 +27,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -52,13 +54,29 @@ public final class ExclusiveMounts {
         this.writer = writer;
     }
 
-    /** Returns the sessions of the volume's exclusive mounts, oldest first. Fails with INVALID_ARGUMENT unless it is mountable. */
+    /** Returns the sessions of the volume's exclusive mounts, oldest first. A node of an earlier release fails with INVALID_ARGUMENT. */
     public List<Lease> list() {
         ReadTreeRequest.Builder request =
                 ReadTreeRequest.newBuilder().setVolumeId(volume.id()).setExclusions(true);
         return calls.readTree(
                         volume.group(), request, CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_STRONG))
                 .getSessionsList();
+    }
+
+    /** Returns an exclusive mount that holds keys with a prefix. It lets work fail before it begins; the group checks each change anyway. */
+    public Optional<Lease> findHolder(String prefix) {
+        try {
+            return list().stream()
+                    .filter(session -> prefix.startsWith(session.getExclusion().getRoot())
+                            || session.getExclusion().getRoot().startsWith(prefix))
+                    .findFirst();
+        } catch (MoorageException e) {
+            if (e.code() != ErrorCode.ERROR_CODE_INVALID_ARGUMENT) {
+                throw e;
+            }
+            // A group with a node of an earlier release has no exclusive mounts.
+            return Optional.empty();
+        }
     }
 
     /** Ends the session of an exclusive mount, which loses the changes that it has not sent. Fails with NOT_FOUND. */
@@ -167,16 +185,21 @@ public final class ExclusiveMounts {
                 step.getContentBuilder().setInline(ByteString.copyFrom(buffer.bytes(), 0, filled));
                 inlineBytes += filled;
             } else {
-                ContentWriter.Uploaded extents =
-                        writer.upload(volume, VolumeMounts.partOf(write, keyName), bytes, length);
-                uploads.add(new Upload(change.getLast(), extents));
-                step.setContent(extents.content()).setKeyName(keyName);
+                upload(change, step.setKeyName(keyName), bytes, length);
             }
         }
 
-        MountResponse commit() {
+        private void upload(DeferredChange change, MountCommand.Builder step, InputStream bytes, long length)
+                throws IOException {
+            ContentWriter.Uploaded extents = writer.upload(
+                    volume, VolumeMounts.partOf(step.getCall().getWrite(), step.getKeyName()), bytes, length);
+            uploads.add(new Upload(change.getLast(), extents));
+            step.setContent(extents.content());
+        }
+
+        MountResponse commit() throws IOException {
             if (commands.size() < 2) {
-                return submit(commands.isEmpty() ? Command.newBuilder().setMount(empty) : commands.get(0));
+                return commands.isEmpty() ? submit(Command.newBuilder().setMount(empty)) : submitFirst();
             }
             isUncertain = true;
             List<Result> results = new CommandBatches(calls).attemptOnce(volume, commands);
@@ -184,8 +207,32 @@ public final class ExclusiveMounts {
             results.forEach(result -> note(result.getMount()));
             // A single command follows leaders and migrations, and gets the reason of a refusal.
             return progress.getApplied() < changes.get(0).getFirst()
-                    ? submit(commands.get(0))
+                    ? submitFirst()
                     : MountResponse.newBuilder().setProgress(progress).build();
+        }
+
+        private MountResponse submitFirst() throws IOException {
+            Command.Builder first = commands.get(0);
+            try {
+                return submit(first);
+            } catch (MoorageException e) {
+                List<MountCommand.Builder> inline = first.getMountBuilder().getStepsBuilderList().stream()
+                        .filter(step -> step.getContent().hasInline())
+                        .toList();
+                if (e.code() != ErrorCode.ERROR_CODE_DISK_FULL || inline.isEmpty()) {
+                    throw e;
+                }
+                // As in ContentWriter.write: other disks than that of the home group's leader may have room.
+                for (MountCommand.Builder step : inline) {
+                    Content content = step.getContent();
+                    upload(
+                            changes.get(0),
+                            step,
+                            content.getInline().newInput(),
+                            content.getInline().size());
+                }
+                return submit(first);
+            }
         }
 
         private MountResponse submit(Command.Builder command) {

@@ -143,6 +143,9 @@ public final class StoreLimits {
     /** Changes in one batch of an exclusive mount. */
     public static final int MAX_BATCH_CHANGES = 512;
 
+    /** Of a serialized MountRequest, without the bytes that follow it. Any one change fits; a mount must end its batches before this size. */
+    public static final int MAX_MOUNT_REQUEST_BYTES = 1 << 20;
+
     /** Files that one deferred change writes. Their ranges must fit into the lower half of {@link #INLINE_IDS}. */
     public static final int MAX_DEFERRED_WRITES = 24;
 

@@ -1,5 +1,8 @@
 package io.moorage.it;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.moorage.admin.control.ControlPlane.VolumeRequest;
@@ -11,6 +14,8 @@ import io.moorage.api.rest.RestFrontEnd;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
+import io.moorage.cli.Console;
+import io.moorage.cli.MoorageCommand;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.form.ClusterKeys;
@@ -19,7 +24,10 @@ import io.moorage.crds.Volume;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.testkit.FreePorts;
 import io.moorage.testkit.TestIssuer;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.nio.file.Files;
@@ -172,6 +180,20 @@ public final class S3Fixture implements BeforeAllCallback {
     /** Returns a request to the API server's main port, with the credentials of an administrator. */
     public static HttpRequest.Builder apiRequest(String path) {
         return HttpRequest.newBuilder(api().resolve(path)).header("Authorization", TestUsers.basic(TestUsers.ADMIN));
+    }
+
+    /** Runs a command as an administrator, and returns all that it printed. @param home gets the file with the credentials */
+    public static String moorage(Path home, int exitCode, String... arguments) throws IOException {
+        Path key = home.resolve("key");
+        new io.moorage.cli.rest.AccessKey(TestUsers.ADMIN.id(), TestUsers.ADMIN.secret()).write(key);
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream printer = new PrintStream(output, true, UTF_8);
+        int actual = MoorageCommand.run(
+                new Console(InputStream.nullInputStream(), printer, printer, false),
+                Map.of("MOORAGE_API", api().toString(), "MOORAGE_CREDENTIALS", key.toString()),
+                arguments);
+        assertThat(actual).as(output.toString(UTF_8)).isEqualTo(exitCode);
+        return output.toString(UTF_8);
     }
 
     /** Returns the routes of the API server's main port, without those of S3. */

@@ -20,6 +20,7 @@ import io.moorage.protocol.MountErrors;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.DescribeCall;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
@@ -41,8 +42,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class MountsApi {
 
-    /** Fits 1024 ranges, and an extended attribute of 64 KiB, which is refused with its errno. */
-    private static final int MAX_REQUEST_BYTES = 128 << 10;
+    private static final int MAX_HOLDER_NAME_BYTES = 512;
 
     private static final int HOLDER_BYTES = 16;
 
@@ -76,14 +76,15 @@ public final class MountsApi {
 
     private static MountRequest parse(InputStream body) throws IOException {
         try {
-            MountRequest request = MountRequest.parseDelimitedFrom(ByteStreams.limit(body, MAX_REQUEST_BYTES));
+            MountRequest request =
+                    MountRequest.parseDelimitedFrom(ByteStreams.limit(body, StoreLimits.MAX_MOUNT_REQUEST_BYTES));
             if (request == null || request.getCallCase() == MountRequest.CallCase.CALL_NOT_SET) {
                 throw Problem.invalid(
                         "the body has no call that this server knows; send a MountRequest, or upgrade the API servers");
             }
             return request;
         } catch (InvalidProtocolBufferException e) {
-            throw Problem.invalid("the body must begin with a MountRequest of at most 128 KiB: " + Reasons.of(e));
+            throw Problem.invalid("the body must begin with a MountRequest of at most 1 MiB: " + Reasons.of(e));
         }
     }
 
@@ -204,6 +205,10 @@ public final class MountsApi {
                 return described.build();
             }
             MountResponse response = mounts.change(withUser(withOwnRequestId()), holder(), body);
+            if (response.hasInfo() && request.hasOpenExclusive()) {
+                // The mount keeps the answer, and others could change the directory until now.
+                described = describe(mounts).toBuilder();
+            }
             return response.hasInfo() ? described.mergeFrom(response).build() : response;
         }
 
@@ -211,6 +216,12 @@ public final class MountsApi {
         private MountRequest withUser(MountRequest call) {
             if (!call.hasOpenExclusive()) {
                 return call;
+            }
+            int bytes = call.getOpenExclusive().getHolderNameBytes().size();
+            if (bytes == 0 || bytes > MAX_HOLDER_NAME_BYTES) {
+                throw new MoorageException(
+                        ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
+                        "holder_name has " + bytes + " bytes; give 1 to " + MAX_HOLDER_NAME_BYTES);
             }
             MountRequest.Builder named = call.toBuilder();
             named.getOpenExclusiveBuilder()

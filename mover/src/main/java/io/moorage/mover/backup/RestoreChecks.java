@@ -10,7 +10,9 @@ import io.moorage.client.VolumeHistory.NamedSnapshot;
 import io.moorage.client.VolumeStore;
 import io.moorage.mover.jobs.JobFailure;
 import io.moorage.objectstore.RepositoryException;
+import io.moorage.protocol.MountErrors;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.v1.Lease;
 import io.moorage.protocol.v1.RestoreWork;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
@@ -41,6 +43,13 @@ record RestoreChecks(RestoreWork work, VolumeStore store) {
             throw JobFailure.permanent(
                     "volume '" + name()
                             + "' has suspended versioning, so each write would destroy a noncurrent version that no snapshot keeps; set spec.versioning: Enabled first");
+        }
+        Optional<Lease> holder = stored.hasTree() && !work.getInPlace().getDryRun()
+                ? store.mounts().exclusive().findHolder(work.getPrefix())
+                : Optional.empty();
+        if (holder.isPresent()) {
+            throw JobFailure.permanent("cannot restore into volume '" + name() + "': "
+                    + MountErrors.describeHolder(holder.get()) + ", and then make a new Restore");
         }
     }
 

@@ -56,6 +56,9 @@ public final class LifecycleJob implements Job {
 
     private @Nullable LifecycleScan scan;
 
+    /** Why the last scan has left expired entries for the next one; "" if it has not. */
+    private String mountRefusal = "";
+
     public LifecycleJob(AssignedCluster cluster, VolumeRef volume, MeterRegistry registry) {
         this(cluster, volume, registry, PAGE);
     }
@@ -104,10 +107,14 @@ public final class LifecycleJob implements Job {
             if (advance(scan, new LifecycleEvaluation(wanted, day), now)) {
                 return Next.MORE;
             }
+            mountRefusal = scan.mountRefusal();
             scan = null;
             idleSince = cluster.clock().instant();
         }
         Duration pause = untilNextScan(day);
+        if (!mountRefusal.isEmpty()) {
+            return Next.waiting(mountRefusal, Comparators.min(pause, MAX_PAUSE));
+        }
         return Next.idle(hasRules() ? Comparators.min(pause, MAX_PAUSE) : pause);
     }
 

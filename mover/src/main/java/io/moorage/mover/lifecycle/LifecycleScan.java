@@ -11,6 +11,7 @@ import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.VersionListing;
 import io.moorage.client.VolumeStore;
 import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.EntryVersion;
@@ -64,6 +65,9 @@ final class LifecycleScan {
     private String finishedKey = "";
     private @Nullable OpenKey open;
 
+    /** The last refusal of a deletion for an exclusive mount; "" if there was none. */
+    private String mountRefusal = "";
+
     /** @param listsVersions false if only uploads can expire */
     LifecycleScan(VolumeStore store, boolean listsVersions, int pageSize, Counter removed) {
         this.store = store;
@@ -79,6 +83,10 @@ final class LifecycleScan {
             return listsUploads || listsVersions;
         }
         return expireVersions(rules, now);
+    }
+
+    String mountRefusal() {
+        return mountRefusal;
     }
 
     /** Continues with the newest version of the unfinished key. Its count of versions is wrong after a failure, and stale after a pause. */
@@ -204,13 +212,17 @@ final class LifecycleScan {
                 .deleteVersion(entry.getKey(), VersionedStore.version(entry.getVersion()), false, CallOptions.DEFAULT));
     }
 
-    /** Returns false if the version is locked, or was replaced in the meantime. */
+    /** Returns false if the version is locked or mounted exclusively, or was replaced in the meantime. */
     private boolean attempt(Runnable deletion) {
         try {
             deletion.run();
             removed.increment();
             return true;
         } catch (MoorageException e) {
+            if (e.code() == ErrorCode.ERROR_CODE_MOUNTED_EXCLUSIVELY) {
+                mountRefusal = Reasons.of(e);
+                return false;
+            }
             if (e.code() == ErrorCode.ERROR_CODE_LOCKED || e.code() == ErrorCode.ERROR_CODE_PRECONDITION_FAILED) {
                 return false;
             }

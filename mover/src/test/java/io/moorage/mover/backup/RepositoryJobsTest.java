@@ -46,6 +46,7 @@ import io.moorage.protocol.v1.VersioningState;
 import io.moorage.testkit.OneNodeCluster;
 import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
+import io.moorage.testkit.TestMounts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -309,6 +310,20 @@ class RepositoryJobsTest {
                         .build());
         assertRefused(dryRun, "is a standby");
         assertThat(contents(target)).isEmpty();
+    }
+
+    @Test
+    void anExclusiveMountRefusesARestoreInPlaceOfItsKeys() throws Exception {
+        put(source, "held/file", 10);
+        put(source, "other/file", 10);
+        String id = backUp("uid", work -> work);
+        TestMounts.hold(CLUSTER.client(), source, "held/");
+        for (String prefix : List.of("", "he", "held/file")) {
+            assertRefused(restore(source, work -> inPlace(work).setPrefix(prefix)), "exclusively by pod db-0");
+        }
+        JobSpec beside = restore(source, work -> inPlace(work).setPrefix("other/"));
+        assertThat(finish(new RestoreJob(assigned, () -> beside)).getRestore().getBackupId())
+                .isEqualTo(id);
     }
 
     @Test

@@ -35,6 +35,7 @@ import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeWish;
 import io.moorage.testkit.InProcessCluster;
 import io.moorage.testkit.TestControlPlane;
+import io.moorage.testkit.TestMounts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -154,6 +155,22 @@ class LifecycleJobTest {
 
     private void enableVersioning() {
         TestControlPlane.setVersioning(nodes.client(), store.volume(), VersioningState.VERSIONING_STATE_ENABLED);
+    }
+
+    @Test
+    void filesOfAnExclusiveMountWaitForALaterScan() throws IOException {
+        putAll("a", "held/f", "z");
+        long lease = TestMounts.hold(nodes.client(), store, "held/").getInfo().getSession();
+        assignAfter(Duration.ofDays(3), EXPIRE);
+        Next next = finishScan();
+        assertThat(next.waitsFor()).contains("'held/' is mounted exclusively by pod db-0");
+        assertThat(next.pause()).isPositive();
+        assertThat(keys()).containsExactly("held/", "held/f");
+
+        store.mounts().exclusive().end(lease);
+        assignAfter(Duration.ofDays(1), EXPIRE);
+        assertThat(finishScan().state()).isEqualTo(JobState.JOB_STATE_IDLE);
+        assertThat(keys()).isEmpty();
     }
 
     @Test

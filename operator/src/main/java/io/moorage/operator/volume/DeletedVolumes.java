@@ -326,7 +326,9 @@ public final class DeletedVolumes {
                 }
                 operations.delete(group, volume.getId(), force);
             } catch (MoorageException e) {
-                if (e.code() == ErrorCode.ERROR_CODE_NOT_EMPTY || e.code() == ErrorCode.ERROR_CODE_LOCKED) {
+                if (e.code() == ErrorCode.ERROR_CODE_NOT_EMPTY
+                        || e.code() == ErrorCode.ERROR_CODE_LOCKED
+                        || e.code() == ErrorCode.ERROR_CODE_MOUNTED_EXCLUSIVELY) {
                     LOG.info("StorageCluster {}: {}", cluster.getMetadata().getName(), e.getMessage());
                     return false;
                 }

@@ -276,13 +276,28 @@ final class VolumeLifecycle {
                     .orDegradedBy(refusal);
         }
         try {
-            io.moorage.protocol.v1.Volume updated =
-                    catalogs.operations(cluster).update(group.id(), volume.getId(), desired, volume.getVersion());
+            VolumeOperations operations = catalogs.operations(cluster);
+            io.moorage.protocol.v1.Volume updated;
+            Optional<Explanation> waiting = Optional.empty();
+            try {
+                updated = operations.update(group.id(), volume.getId(), desired, volume.getVersion());
+            } catch (MoorageException e) {
+                if (e.code() != ErrorCode.ERROR_CODE_MOUNTED_EXCLUSIVELY) {
+                    throw e;
+                }
+                // Only versioning waits. The mount may need another setting, such as a larger quota.
+                waiting = Optional.of(new Explanation(
+                        "Updating", "spec.versioning waits, because it makes mounts read-only: " + e.getMessage()));
+                desired = desired.toBuilder()
+                        .setVersioning(volume.getSpec().getVersioning())
+                        .build();
+                updated = operations.update(group.id(), volume.getId(), desired, volume.getVersion());
+            }
             group.put(updated);
             if (!describe(desired).equals(describe(volume.getSpec()))) {
                 events.normal(resource, "Updated", "changed its settings to " + describe(desired));
             }
-            return VolumeAssessment.existing(resource, cluster, group, updated, Optional.empty())
+            return VolumeAssessment.existing(resource, cluster, group, updated, waiting)
                     .orDegradedBy(refusal);
         } catch (MoorageException e) {
             catalogs.invalidate(cluster);

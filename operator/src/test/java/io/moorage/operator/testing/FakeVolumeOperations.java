@@ -48,6 +48,7 @@ public final class FakeVolumeOperations implements VolumeOperations {
     private final Set<String> down = new TreeSet<>();
     private final Set<String> full = new TreeSet<>();
     private final Set<String> withdrawn = new TreeSet<>();
+    private final Set<String> mounted = new TreeSet<>();
     private long next = 4096;
     private int described;
 
@@ -129,6 +130,14 @@ public final class FakeVolumeOperations implements VolumeOperations {
         Volume.Builder volume = named(id, name).orElseThrow().toBuilder();
         volume.getUsageBuilder().setKeptVersions(versions);
         groups.get(id).volumes.put(volume.getId(), volume.build());
+    }
+
+    public synchronized void setMountedExclusively(String name, boolean isMounted) {
+        if (isMounted) {
+            mounted.add(name);
+        } else {
+            mounted.remove(name);
+        }
     }
 
     public synchronized int described() {
@@ -258,6 +267,10 @@ public final class FakeVolumeOperations implements VolumeOperations {
         Volume present = require(group, volume);
         if (present.getVersion() != expectedVersion) {
             throw new MoorageException(ErrorCode.ERROR_CODE_PRECONDITION_FAILED, "changed meanwhile");
+        }
+        if (mounted.contains(spec.getName())
+                && spec.getVersioning() != present.getSpec().getVersioning()) {
+            throw new MoorageException(ErrorCode.ERROR_CODE_MOUNTED_EXCLUSIVELY, "mounted exclusively by pod db-0");
         }
         Volume updated = present.toBuilder().setSpec(spec).setVersion(next++).build();
         group.volumes.put(volume, updated);

@@ -410,6 +410,21 @@ class VolumeReconcilerTest {
     }
 
     @Test
+    void onlyVersioningWaitsForAnExclusiveMount() {
+        ready("v", spec -> spec.mountable(true));
+        nodes.setMountedExclusively("v", true);
+        edit("v", spec -> spec.versioning(Versioning.ENABLED).historyWindow("1h"));
+        awaitCondition("v", Moorage.PROGRESSING, "True Updating");
+        assertThat(message("v", Moorage.PROGRESSING)).contains("spec.versioning waits", "pod db-0");
+        assertThat(nodes.named(group, "v").orElseThrow().getSpec())
+                .returns(3_600_000L, VolumeSpec::getHistoryWindowMs)
+                .returns(VersioningState.VERSIONING_STATE_UNVERSIONED, VolumeSpec::getVersioning);
+        nodes.setMountedExclusively("v", false);
+        await().until(() -> nodes.named(group, "v").orElseThrow().getSpec().getVersioning()
+                == VersioningState.VERSIONING_STATE_ENABLED);
+    }
+
+    @Test
     void deletionNeverWaits() {
         ready("v", spec -> spec.deletionPolicy(DeletionPolicy.DELETE));
         nodes.fill(group, "v", 3, 300);

@@ -94,6 +94,7 @@ final class CallErrors {
                     ERROR_CODE_UNSAFE,
                     ERROR_CODE_NOT_LEADER,
                     ERROR_CODE_READ_ONLY,
+                    ERROR_CODE_MOUNTED_EXCLUSIVELY,
                     ERROR_CODE_KEY_UNAVAILABLE,
                     ERROR_CODE_LOCKED -> Status.FAILED_PRECONDITION;
             case ERROR_CODE_QUOTA_EXCEEDED, ERROR_CODE_DISK_FULL, ERROR_CODE_SLOW_DOWN -> Status.RESOURCE_EXHAUSTED;

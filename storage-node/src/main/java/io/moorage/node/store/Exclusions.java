@@ -3,11 +3,13 @@ package io.moorage.node.store;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.MountErrors;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.Lease;
+import io.moorage.protocol.v1.VersioningState;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -34,7 +36,7 @@ final class Exclusions {
     /**
      * Checks a command that names keys. Has no default case, so that a new command cannot bypass it unnoticed.
      *
-     * @throws Refusal LOCKED
+     * @throws Refusal MOUNTED_EXCLUSIVELY
      */
     void check(Command command) {
         long volume = command.getVolumeId();
@@ -66,12 +68,18 @@ final class Exclusions {
                                 command.getTransact().getSuccessList().stream(),
                                 command.getTransact().getOtherwiseList().stream())
                         .flatMap(operation -> ofOperation(volume, operation));
+            // Versioning makes mounts read-only, and cannot always be turned off again.
+            case UPDATE_VOLUME ->
+                command.getUpdateVolume().getSpec().getVersioning() == VersioningState.VERSIONING_STATE_UNVERSIONED
+                        ? Stream.empty()
+                        : ofTrees(volume, "");
+            // The volume may only seem empty.
+            case DELETE_VOLUME -> command.getDeleteVolume().getForce() ? Stream.empty() : ofTrees(volume, "");
             // These name files by their ids, and are checked when the keys are known.
             case MOUNT -> Stream.empty();
             case SET_ATTRIBUTES, SET_VERSIONING, MOVE_TREE, GRANT_LEASE, KEEP_LEASE_ALIVE, EXPIRE_LEASES ->
                 Stream.empty();
-            case CREATE_VOLUME, UPDATE_VOLUME, DELETE_VOLUME, SET_REPLICATION, START_CLONE, CONTINUE_CLONE ->
-                Stream.empty();
+            case CREATE_VOLUME, SET_REPLICATION, START_CLONE, CONTINUE_CLONE -> Stream.empty();
             case CREATE_PIN, RENEW_PIN, RELEASE_PIN, CLAIM_CHUNKS, SWEEP_HISTORY, NOTE_READS -> Stream.empty();
             case JOIN_EXTENTS, HOLD_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES, MOVE_EXTENTS -> Stream.empty();
             case CONTINUE_RESTORE, EMIGRATE, IMPORT_RECORDS, BUILD_TREE, COMPACT_FILE -> Stream.empty();
@@ -80,7 +88,7 @@ final class Exclusions {
         holders.forEachOrdered(holder -> refuseUnless(holder, NO_SESSION));
     }
 
-    /** Refuses with LOCKED unless a session may change the entry of a key. */
+    /** Refuses with MOUNTED_EXCLUSIVELY unless a session may change the entry of a key. */
     void checkKey(VolumeState volume, String key, long session) {
         refuseUnless(holderOf(volume.id, key), session);
     }
@@ -155,15 +163,7 @@ final class Exclusions {
 
     private static void refuseUnless(@Nullable Lease holder, long session) {
         if (holder != null && holder.getId() != session) {
-            throw Refusal.of(ErrorCode.ERROR_CODE_LOCKED, describe(holder));
+            throw Refusal.of(ErrorCode.ERROR_CODE_MOUNTED_EXCLUSIVELY, MountErrors.describeHolder(holder));
         }
-    }
-
-    /** Returns the message of a refusal. */
-    static String describe(Lease holder) {
-        String root = holder.getExclusion().getRoot();
-        return (root.isEmpty() ? "the volume" : "directory " + KeyRules.show(root)) + " is mounted exclusively by "
-                + holder.getExclusion().getHolderName() + "; write through that mount, unmount it, or end its lease "
-                + holder.getId() + " with `moorage volume end-mount`";
     }
 }

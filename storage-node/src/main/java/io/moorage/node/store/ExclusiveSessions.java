@@ -46,7 +46,7 @@ final class ExclusiveSessions {
         OpenExclusiveCall call = command.getCall().getOpenExclusive();
         Lease holder = context.exclusions.holderOfTree(volume.id, root);
         if (holder != null) {
-            throw new MountRefusal(MountError.MOUNT_ERROR_BUSY, Exclusions.describe(holder));
+            throw new MountRefusal(MountError.MOUNT_ERROR_BUSY, MountErrors.describeHolder(holder));
         }
         if (context.currentEntry(volume.id, Keys.utf8(MountedFiles.storedKey(root))) == null) {
             throw new MountRefusal(

@@ -121,6 +121,16 @@ final class Leases {
                         .build());
     }
 
+    /** Lets the exclusive sessions of a volume run out now. {@link #expire} then ends them, in bounded steps. */
+    void expireExclusive(ApplyContext context, VolumeState volume) {
+        for (Lease session : List.copyOf(exclusive(volume.id).values())) {
+            put(
+                    context.transaction,
+                    volume.id,
+                    session.toBuilder().setExpiresAtMs(context.leaseMs).build());
+        }
+    }
+
     void renew(ApplyContext context, VolumeState volume, Lease session) {
         put(context.transaction, volume.id, renewed(context, session));
     }

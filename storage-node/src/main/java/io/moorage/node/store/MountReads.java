@@ -81,12 +81,14 @@ final class MountReads {
     }
 
     ReadTreeResponse.Builder answer() {
-        MountedFiles.checkMountable(
-                volume.getSpec(),
-                isEarlierState
-                        || (volume.hasTree()
-                                && !volume.getTree().getBuilding()
-                                && !LargeRestore.isWriting(volume.getRestore())));
+        if (!request.hasExclusions()) {
+            MountedFiles.checkMountable(
+                    volume.getSpec(),
+                    isEarlierState
+                            || (volume.hasTree()
+                                    && !volume.getTree().getBuilding()
+                                    && !LargeRestore.isWriting(volume.getRestore())));
+        }
         try {
             switch (request.getQueryCase()) {
                 case CALL -> answer(request.getCall(), answer.getResponseBuilder());

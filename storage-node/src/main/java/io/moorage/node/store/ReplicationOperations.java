@@ -119,6 +119,11 @@ final class ReplicationOperations {
         before.removeAll(after);
         before.forEach(version -> pins.release(
                 volume, ReleasePin.newBuilder().setName(pinName(version)).build()));
+        if (next.getRole() == SiteRole.SITE_ROLE_STANDBY || next.getRole() == SiteRole.SITE_ROLE_RESYNCING) {
+            // The other site writes from now on. Until here the volume may become writable again, as the mounts know
+            // it.
+            context.leases.expireExclusive(context, volume);
+        }
         volume.replication = next.build();
         volume.dirty = true;
         return volume.toProto();

@@ -25,6 +25,7 @@ import io.moorage.crds.S3SettingsBuilder;
 import io.moorage.crds.SiteTypes.ReplicateTo;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpecBuilder;
+import io.moorage.protocol.MountErrors;
 import io.moorage.protocol.config.UserText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -165,6 +166,14 @@ public final class BucketSettings {
     /** Responds when the storage nodes keep versions as requested. */
     public void putVersioning(S3Exchange exchange, Bucket bucket) throws IOException {
         boolean enabled = BucketDocuments.versioningEnabled(body(exchange));
+        if (bucket.isMountable()) {
+            // The storage nodes would refuse the setting, but the Volume would keep it until the mount ends.
+            bucket.store().mounts().exclusive().findHolder("").ifPresent(holder -> {
+                throw new S3Exception(
+                        S3ErrorCode.INVALID_BUCKET_STATE,
+                        "Versioning makes mounts read-only, and " + MountErrors.describeHolder(holder));
+            });
+        }
         volumes.update(
                 bucket.name(),
                 spec -> {
