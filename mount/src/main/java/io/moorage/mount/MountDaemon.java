@@ -9,6 +9,8 @@ import io.moorage.mount.control.ControlMessage;
 import io.moorage.mount.control.MountException;
 import io.moorage.mount.control.MountException.Kind;
 import io.moorage.mount.control.MountSettings;
+import io.moorage.mount.control.MountStatus;
+import io.moorage.mount.exclusive.RefusedLogs;
 import io.moorage.mount.files.MetadataCache;
 import io.moorage.mount.fuse.ServedMount;
 import io.moorage.mount.linux.Descriptor;
@@ -182,10 +184,10 @@ public final class MountDaemon implements AutoCloseable {
     private ControlMessage answer(ControlMessage request) throws MountException, IOException {
         ControlMessage ok = new ControlMessage(ControlMessage.OK, "");
         switch (request.type()) {
-            case ControlMessage.DESCRIBE -> ok.with(describe(request.settings()));
+            case ControlMessage.DESCRIBE, ControlMessage.DESCRIBE_EXCLUSIVE -> ok.with(describe(request.settings()));
             case ControlMessage.SERVE -> serve(request);
             case ControlMessage.FETCH -> find(request.text()).handOver(ok);
-            case ControlMessage.STATUS -> ok.with(find(request.text()).status());
+            case ControlMessage.STATUS -> ok.with(status(find(request.text())));
             case ControlMessage.METRICS -> ok = new ControlMessage(ControlMessage.OK, metrics.scrape());
             case ControlMessage.DISCARD -> find(request.text()).discard();
             case ControlMessage.PRUNE -> prune(request.words());
@@ -214,21 +216,36 @@ public final class MountDaemon implements AutoCloseable {
                             MountRequest.newBuilder().setDescribe(call))
                     .getInfo();
         } catch (Errno e) {
-            throw switch (e.number()) {
-                case Errno.EINTR ->
-                    new MountException(
-                            Kind.UNAVAILABLE,
-                            "the cluster does not answer at "
-                                    + (client.problem().isEmpty() ? settings.access() : client.problem()));
-                case Errno.ENOENT, Errno.ESTALE -> new MountException(Kind.NOT_FOUND, e.reason());
-                case Errno.EACCES -> new MountException(Kind.DENIED, e.reason());
-                case Errno.EINVAL, Errno.ENOTDIR, Errno.ENAMETOOLONG -> new MountException(Kind.INVALID, e.reason());
-                default -> new MountException(Kind.FAILED, e.reason());
-            };
+            if (e.number() != Errno.EINTR) {
+                throw refusalOf(e);
+            }
+            throw new MountException(
+                    Kind.UNAVAILABLE,
+                    "the cluster does not answer at "
+                            + (client.problem().isEmpty() ? settings.access() : client.problem()));
         } finally {
             describing.remove(transport);
             transport.closeIdle();
         }
+    }
+
+    private static MountStatus status(ServedMount mount) throws MountException {
+        try {
+            return mount.status();
+        } catch (Errno e) {
+            throw refusalOf(e);
+        }
+    }
+
+    private static MountException refusalOf(Errno failure) {
+        Kind kind = switch (failure.number()) {
+            case Errno.ENOENT, Errno.ESTALE -> Kind.NOT_FOUND;
+            case Errno.EACCES -> Kind.DENIED;
+            case Errno.EINVAL, Errno.ENOTDIR, Errno.ENAMETOOLONG, Errno.EROFS -> Kind.INVALID;
+            case Errno.EBUSY -> Kind.BUSY;
+            default -> Kind.FAILED;
+        };
+        return new MountException(kind, failure.reason());
     }
 
     private synchronized void serve(ControlMessage offer) throws IOException, MountException {
@@ -272,17 +289,19 @@ public final class MountDaemon implements AutoCloseable {
     private synchronized void forget(String incarnation, MountSettings settings) {
         delete(mountsDirectory.resolve(incarnation));
         LOG.info("{} at {} has ended", settings.source(), settings.path());
-        mounts.remove(incarnation);
-        events.send(new ControlMessage(ControlMessage.ENDED, incarnation));
+        ServedMount mount = mounts.remove(incarnation);
+        String loss = mount == null ? "" : mount.loss();
+        events.send(new ControlMessage(ControlMessage.ENDED, loss.isEmpty() ? incarnation : incarnation + " " + loss));
     }
 
-    /** The mounts that neither process has are dead. Their programs have got errors, so their unsent writes are dropped. */
+    /** The mounts that neither process has are dead. Their programs have got errors, so their unsent writes are dropped, or set aside. */
     private synchronized void prune(List<String> held) throws IOException {
         try (Stream<Path> directories = Files.list(mountsDirectory)) {
             for (Path directory : directories.toList()) {
                 String incarnation = directory.getFileName().toString();
                 if (!held.contains(incarnation) && !mounts.containsKey(incarnation)) {
                     LOG.warn("Deleting {}: its mount died with both its holder and its daemon", directory);
+                    RefusedLogs.keepOfDeadMount(directory);
                     delete(directory);
                 }
             }

@@ -10,6 +10,7 @@ import io.moorage.mount.control.MountStatus;
 import io.moorage.mount.linux.Descriptor;
 import io.moorage.mount.linux.KernelMounts;
 import io.moorage.mount.linux.UnixSocket;
+import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.MountInfo;
@@ -51,6 +52,9 @@ public final class MountHolder implements AutoCloseable {
 
         /** Something that the mount's user should know, such as why writes fail or wait. */
         default void warning(MountSettings mount, String message) {}
+
+        /** Comes before {@link #ended} if an exclusive mount could not commit all its changes. */
+        default void lostChanges(MountSettings mount, String message) {}
 
         /** The file system is gone, and all its writes are committed or refused. */
         default void ended(MountSettings mount) {}
@@ -140,12 +144,13 @@ public final class MountHolder implements AutoCloseable {
                 isNew = existing.isEmpty();
                 mount = isNew ? attach(settings, info) : replace(existing.get(), settings);
             }
-            if (!await(() -> offer(mount) && status(mount).served(), CALL_TIMEOUT)) {
-                String problem = status(mount).problem();
+            try {
+                awaitServed(mount);
+            } catch (MountException e) {
                 if (isNew) {
                     KernelMounts.unmount(settings.path(), true);
                 }
-                throw new MountException(Kind.UNAVAILABLE, settings.path() + " is not served: " + problem);
+                throw e;
             }
             if (!KernelMounts.raiseReadAhead(mount.facts().device())) {
                 LOG.debug("{} keeps the kernel's default read-ahead", settings.path());
@@ -154,6 +159,26 @@ public final class MountHolder implements AutoCloseable {
         } catch (IOException e) {
             throw new MountException(Kind.FAILED, Reasons.of(e), e);
         }
+    }
+
+    /** Fails at once if the cluster refuses an exclusive mount. */
+    private void awaitServed(Held mount) throws MountException {
+        Waiter patience = Waiter.upTo(CALL_TIMEOUT);
+        while (!patience.hasGivenUp() && !Thread.currentThread().isInterrupted()) {
+            try {
+                if (offer(mount) && askStatus(mount).served()) {
+                    return;
+                }
+            } catch (MountException e) {
+                if (e.kind() != Kind.UNAVAILABLE) {
+                    throw e;
+                }
+            }
+            LockSupport.parkNanos(RETRY_PAUSE_NANOS);
+        }
+        throw new MountException(
+                Kind.UNAVAILABLE,
+                mount.settings().path() + " is not served: " + status(mount).problem());
     }
 
     private Held attach(MountSettings settings, MountInfo info) throws IOException, MountException {
@@ -199,16 +224,20 @@ public final class MountHolder implements AutoCloseable {
 
     /** Asks the daemon, without touching the file system or the cluster. */
     public MountStatus status(String id) {
-        return find(id).map(this::status).orElse(new MountStatus(false, "it is not mounted", 0, ""));
+        return find(id).map(this::status).orElse(new MountStatus(false, "it is not mounted", false, 0, ""));
     }
 
     private MountStatus status(Held mount) {
         try {
-            return call(new ControlMessage(ControlMessage.STATUS, mount.facts().incarnation()))
-                    .status();
+            return askStatus(mount);
         } catch (MountException e) {
-            return new MountStatus(false, Reasons.of(e), 0, mount.facts().readOnlyReason());
+            return new MountStatus(false, Reasons.of(e), false, 0, mount.facts().readOnlyReason());
         }
+    }
+
+    private MountStatus askStatus(Held mount) throws MountException {
+        return call(new ControlMessage(ControlMessage.STATUS, mount.facts().incarnation()))
+                .status();
     }
 
     /** Returns the daemon's metrics, in the format of Prometheus. */
@@ -219,8 +248,8 @@ public final class MountHolder implements AutoCloseable {
     /** Asks the cluster for the space and the root of a volume, which need not be mounted. Gives up after 10 s. */
     public MountInfo describe(MountSettings settings) throws MountException {
         try {
-            return call(new ControlMessage(ControlMessage.DESCRIBE, "").with(settings))
-                    .info();
+            String type = settings.isExclusive() ? ControlMessage.DESCRIBE_EXCLUSIVE : ControlMessage.DESCRIBE;
+            return call(new ControlMessage(type, "").with(settings)).info();
         } catch (IOException e) {
             throw new MountException(Kind.FAILED, Reasons.of(e), e);
         }
@@ -364,6 +393,9 @@ public final class MountHolder implements AutoCloseable {
         if (mount != null && event.type().equals(ControlMessage.WARNING)) {
             listener.warning(mount.settings(), parts[1]);
         } else if (mount != null && event.type().equals(ControlMessage.ENDED)) {
+            if (parts.length > 1) {
+                listener.lostChanges(mount.settings(), parts[1]);
+            }
             held.remove(parts[0]);
             mount.connection().close();
             listener.ended(mount.settings());

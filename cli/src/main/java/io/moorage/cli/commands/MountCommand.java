@@ -76,6 +76,12 @@ public final class MountCommand extends CliCommand {
     private boolean localLocks;
 
     @Option(
+            names = "--exclusive",
+            description =
+                    "refuse all other writers, and work as a local disk does: small files are much faster, and changes are durable after fsync")
+    private boolean exclusive;
+
+    @Option(
             names = "--state-directory",
             paramLabel = "DIR",
             description = "holds unsent writes and the log (default: one for PATH in ~/.local/state/moorage/mounts)")
@@ -88,6 +94,8 @@ public final class MountCommand extends CliCommand {
                     "write the mount's metrics there every 5 s, as the textfile collector of node_exporter reads them")
     private @Nullable Path metricsFile;
 
+    private volatile ExitCode result = ExitCode.DONE;
+
     private final CountDownLatch ended = new CountDownLatch(1);
 
     @Override
@@ -97,6 +105,10 @@ public final class MountCommand extends CliCommand {
             throw Failure.of(ExitCode.FAILED, obstacle.get());
         }
         RemotePath remote = RemotePath.parseVolumeOrPath(source, session).directory();
+        if (exclusive && (readOnly || !remote.state().isEmpty())) {
+            throw Failure.usage("--exclusive is for a mount that writes; leave it out for "
+                    + (readOnly ? "--read-only" : "an earlier state"));
+        }
         Path target = mountPoint();
         Path state = stateDirectoryOf(target);
         Optional<MetricsFile> metrics =
@@ -111,6 +123,10 @@ public final class MountCommand extends CliCommand {
                 readOnly,
                 localLocks,
                 allowOther,
+                exclusive
+                        ? MountSettings.holderName(Files.readString(Path.of("/proc/sys/kernel/hostname"))
+                                        .strip() + ":" + target)
+                        : "",
                 Map.of());
         ControlMessage.createStateDirectory(state);
         try (FileChannel lock =
@@ -127,7 +143,7 @@ public final class MountCommand extends CliCommand {
         } catch (MountException e) {
             throw Failure.of(exitCodeOf(e), Reasons.of(e), e);
         }
-        return ExitCode.DONE;
+        return result;
     }
 
     private Path mountPoint() throws IOException {
@@ -254,7 +270,6 @@ public final class MountCommand extends CliCommand {
     }
 
     private void unmountAndExit(MountHolder holder, Path target) {
-        ExitCode code = ExitCode.DONE;
         try {
             boolean done;
             try {
@@ -271,10 +286,10 @@ public final class MountCommand extends CliCommand {
             }
         } catch (MountException e) {
             session.warn(Reasons.of(e));
-            code = ExitCode.FAILED;
+            result = ExitCode.FAILED;
         }
         // A signal is the usual way to end the command, so it does not decide the exit code.
-        Runtime.getRuntime().halt(code.number());
+        Runtime.getRuntime().halt(result.number());
     }
 
     private static ExitCode exitCodeOf(MountException failure) {
@@ -313,6 +328,12 @@ public final class MountCommand extends CliCommand {
         @Override
         public void warning(MountSettings mount, String message) {
             session.warn(message);
+        }
+
+        @Override
+        public void lostChanges(MountSettings mount, String message) {
+            // It has been a warning.
+            result = ExitCode.FAILED;
         }
 
         @Override

@@ -38,6 +38,7 @@ public final class DaemonBudget {
     private final Semaphore workers = new Semaphore(MAX_SHARED_WORKERS);
     private final Semaphore lockWaiters = new Semaphore(MAX_LOCK_WAITERS);
     private final AtomicInteger openFiles = new AtomicInteger();
+    private final AtomicInteger exclusiveMounts = new AtomicInteger();
     private final AtomicLong spooledBytes = new AtomicLong();
 
     public DaemonBudget() {
@@ -95,6 +96,16 @@ public final class DaemonBudget {
 
     public AtomicLong spooledBytes() {
         return spooledBytes;
+    }
+
+    /** Counts the exclusive mounts, which share their part of the heap equally. */
+    public AtomicInteger exclusiveMounts() {
+        return exclusiveMounts;
+    }
+
+    /** Returns what one exclusive mount gets of an amount for all. */
+    public long exclusiveShareOf(long bytes) {
+        return bytes / Math.max(1, exclusiveMounts.get());
     }
 
     /** Counts open files and owners of locks. */

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 public final class ControlMessage {
     /** Request with settings. The answer has the MountInfo. */
     public static final String DESCRIBE = "describe";
+    /** As DESCRIBE. A former daemon refuses it, and would serve an exclusive mount as a shared one. */
+    public static final String DESCRIBE_EXCLUSIVE = "describe-exclusive";
     /** Request with settings, facts and a descriptor. For a mount that is served already, it replaces the {@link ApiAccess}. */
     public static final String SERVE = "serve";
     /** Request whose text is an incarnation. The answer has its settings, facts and descriptor. */
@@ -43,7 +45,7 @@ public final class ControlMessage {
     public static final String DISCARD = "discard";
     /** Request. The answer's text lists the served incarnations. Events follow until the daemon ends. */
     public static final String WATCH = "watch";
-    /** Event whose text is an incarnation: the file system is gone, and all its writes are committed or refused. */
+    /** Event whose text is an incarnation: the file system is gone, and all its writes are committed or refused. Lost changes of an exclusive mount add a space and a message. */
     public static final String ENDED = "ended";
     /** Event whose text is an incarnation, a space, and a message for the user. */
     public static final String WARNING = "warning";
@@ -136,6 +138,7 @@ public final class ControlMessage {
                 .put("directory", settings.directory())
                 .put("readOnly", settings.readOnly())
                 .put("kernelLocks", settings.kernelLocks())
+                .put("exclusiveHolder", settings.exclusiveHolder())
                 .put("allowOther", settings.allowOther());
     }
 
@@ -150,6 +153,7 @@ public final class ControlMessage {
     public ControlMessage with(MountStatus status) {
         return put("served", status.served())
                 .put("problem", status.problem())
+                .put("failing", status.isFailing())
                 .put("unsentBytes", status.unsentBytes())
                 .put("readOnlyReason", status.readOnlyReason());
     }
@@ -176,6 +180,7 @@ public final class ControlMessage {
                 is("readOnly"),
                 is("kernelLocks"),
                 is("allowOther"),
+                get("exclusiveHolder"),
                 fields.stringPropertyNames().stream()
                         .filter(name -> name.startsWith(LABEL))
                         .collect(Collectors.toMap(name -> name.substring(LABEL.length()), this::get)));
@@ -187,7 +192,8 @@ public final class ControlMessage {
     }
 
     public MountStatus status() {
-        return new MountStatus(is("served"), get("problem"), number("unsentBytes"), get("readOnlyReason"));
+        return new MountStatus(
+                is("served"), get("problem"), is("failing"), number("unsentBytes"), get("readOnlyReason"));
     }
 
     public MountInfo info() throws IOException {

@@ -13,6 +13,7 @@ import org.jspecify.annotations.NullMarked;
  * @param directory empty for the whole volume, or a key that ends with "/"
  * @param kernelLocks flock and fcntl locks hold only within this mount, and cost no call to the cluster
  * @param allowOther users other than the holder's may use the mount
+ * @param exclusiveHolder how the refusals of other writers name an exclusive mount; empty for a shared one
  * @param labels notes of the holder's caller, which a later holder gets back
  */
 @NullMarked
@@ -26,6 +27,7 @@ public record MountSettings(
         boolean readOnly,
         boolean kernelLocks,
         boolean allowOther,
+        String exclusiveHolder,
         Map<String, String> labels) {
     public MountSettings {
         labels = Map.copyOf(labels);
@@ -33,7 +35,30 @@ public record MountSettings(
 
     public MountSettings with(Path newPath, ApiAccess newAccess) {
         return new MountSettings(
-                id, newPath, newAccess, volume, state, directory, readOnly, kernelLocks, allowOther, labels);
+                id,
+                newPath,
+                newAccess,
+                volume,
+                state,
+                directory,
+                readOnly,
+                kernelLocks,
+                allowOther,
+                exclusiveHolder,
+                labels);
+    }
+
+    /** Returns a text within the limits of OpenExclusiveCall.holder_name. */
+    public static String holderName(String text) {
+        return text.codePoints()
+                .map(character -> Character.isISOControl(character) ? '?' : character)
+                .limit(128)
+                .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
+                .toString();
+    }
+
+    public boolean isExclusive() {
+        return !exclusiveHolder.isEmpty();
     }
 
     /** Returns VOLUME[@STATE][:DIRECTORY], as mount(8) and df show it. */
@@ -47,6 +72,7 @@ public record MountSettings(
                 && source().equals(other.source())
                 && readOnly == other.readOnly
                 && kernelLocks == other.kernelLocks
+                && isExclusive() == other.isExclusive()
                 && allowOther == other.allowOther;
     }
 }

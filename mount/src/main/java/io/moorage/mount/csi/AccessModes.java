@@ -49,6 +49,14 @@ final class AccessModes {
         });
     }
 
+    /** Throws INVALID_ARGUMENT for a claim whose pods would wait for each other for ever on an exclusive volume. */
+    static void checkOneWritingMachine(VolumeCapability capability) {
+        if (capability.getAccessMode().getMode() == Mode.MULTI_NODE_MULTI_WRITER) {
+            throw CsiCalls.invalid("accessModes has ReadWriteMany, but the parameter " + ClassParameters.EXCLUSIVE
+                    + " lets only one machine write; use ReadWriteOnce, or a class without that parameter");
+        }
+    }
+
     static boolean isReadOnly(VolumeCapability capability) {
         Mode mode = capability.getAccessMode().getMode();
         return mode == Mode.SINGLE_NODE_READER_ONLY

@@ -19,11 +19,15 @@ import org.jspecify.annotations.NullMarked;
  * @param namespace of the StorageCluster, and so of the Volumes
  * @param spec of a new Volume, without its size and source
  * @param claim NAMESPACE/NAME of the PersistentVolumeClaim; empty if the provisioner does not say
+ * @param isExclusive the mounts that write are exclusive
  */
 @NullMarked
-record ClassParameters(String namespace, VolumeSpec spec, Optional<String> claim) {
+record ClassParameters(String namespace, VolumeSpec spec, Optional<String> claim, boolean isExclusive) {
     /** Prefix of the parameters that the sidecars add. */
     static final String OF_KUBERNETES = "csi.storage.k8s.io/";
+
+    /** Also an attribute of a PersistentVolume, by which it reaches the machines. */
+    static final String EXCLUSIVE = "exclusive";
 
     private static final String CLUSTER = "cluster";
     private static final String NAMESPACE = "clusterNamespace";
@@ -43,7 +47,7 @@ record ClassParameters(String namespace, VolumeSpec spec, Optional<String> claim
 
     /** Throws INVALID_ARGUMENT for a parameter that is missing, unknown or invalid. */
     static ClassParameters parse(Map<String, String> parameters) {
-        refuseUnknown("StorageClass", parameters, List.of(CLUSTER, NAMESPACE, SPEC));
+        refuseUnknown("StorageClass", parameters, List.of(CLUSTER, NAMESPACE, SPEC, EXCLUSIVE));
         VolumeSpec spec = readSpec(parameters.getOrDefault(SPEC, ""))
                 .clusterRef(new Reference(name(parameters, CLUSTER)))
                 .mountable(true)
@@ -52,7 +56,18 @@ record ClassParameters(String namespace, VolumeSpec spec, Optional<String> claim
                 name(parameters, NAMESPACE),
                 spec,
                 Optional.ofNullable(parameters.get(OF_KUBERNETES + "pvc/name"))
-                        .map(name -> parameters.get(OF_KUBERNETES + "pvc/namespace") + "/" + name));
+                        .map(name -> parameters.get(OF_KUBERNETES + "pvc/namespace") + "/" + name),
+                isExclusive("StorageClass", parameters));
+    }
+
+    /** Throws INVALID_ARGUMENT unless the parameter is absent, "true" or "false". */
+    static boolean isExclusive(String kind, Map<String, String> parameters) {
+        String value = parameters.getOrDefault(EXCLUSIVE, "false");
+        if (!value.equals("true") && !value.equals("false")) {
+            throw CsiCalls.invalid("the parameter " + EXCLUSIVE + " of the " + kind + " is '" + value
+                    + "'; write \"true\" or \"false\"");
+        }
+        return value.equals("true");
     }
 
     /** Throws INVALID_ARGUMENT for an entry that is neither known nor added by Kubernetes. */

@@ -58,12 +58,14 @@ final class ControllerService extends ControllerGrpc.ControllerImplBase {
             String name = CsiCalls.required("name", request.getName());
             AccessModes.check(request.getVolumeCapabilitiesList());
             ClassParameters.refuseUnknown("VolumeAttributesClass", request.getModifiableParametersMap(), List.of());
-            Volume volume = volumes.create(
-                    name,
-                    request.getCapacityRange(),
-                    ClassParameters.parse(request.getParametersMap()),
-                    request.getVolumeContentSource());
+            ClassParameters parameters = ClassParameters.parse(request.getParametersMap());
             var created = CreateVolumeResponse.newBuilder();
+            if (parameters.isExclusive()) {
+                request.getVolumeCapabilitiesList().forEach(AccessModes::checkOneWritingMachine);
+                created.getVolumeBuilder().putVolumeContext(ClassParameters.EXCLUSIVE, "true");
+            }
+            Volume volume =
+                    volumes.create(name, request.getCapacityRange(), parameters, request.getVolumeContentSource());
             created.getVolumeBuilder()
                     .setVolumeId(ResourceHandle.of(volume).toString())
                     .setCapacityBytes(PromisedSpace.bytes(volume.getSpec().size()));

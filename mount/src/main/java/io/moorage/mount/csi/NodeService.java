@@ -55,7 +55,7 @@ final class NodeService extends NodeGrpc.NodeImplBase {
     public void nodePublishVolume(NodePublishVolumeRequest request, StreamObserver<Nothing> response) {
         CsiCalls.answer(response, () -> {
             Path target = path("target_path", request.getTargetPath());
-            MountSettings settings = PublishSettings.read(request, mounts.directory());
+            MountSettings settings = PublishSettings.read(request, mounts.directory(), machine);
             mounts.publish(
                     settings,
                     target,

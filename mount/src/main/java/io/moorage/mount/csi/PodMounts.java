@@ -9,6 +9,7 @@ import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.control.MountStatus;
 import io.moorage.mount.linux.KernelMounts;
 import io.moorage.mount.linux.KernelMounts.Mounted;
+import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.MountInfo;
 import java.io.IOException;
@@ -39,6 +40,12 @@ final class PodMounts {
 
     /** The kubelet gives a call two minutes. */
     private static final Duration FS_GROUP_PATIENCE = Duration.ofSeconds(90);
+
+    /**
+     * How long a call waits for another machine's exclusive mount to end. Its failure becomes an event that names the holder, but each one
+     * doubles the kubelet's back-off.
+     */
+    private static final Duration HOLDER_PATIENCE = Duration.ofSeconds(20);
 
     private final MountHolder holder;
     private final Path directory;
@@ -77,12 +84,24 @@ final class PodMounts {
             // do not wait.
             MountInfo info = holder.describe(wanted);
             boolean isWritable = !wanted.readOnly() && info.getReadOnlyReason().isEmpty();
-            bind(
-                    PublishSettings.noting(info, wanted),
-                    target,
-                    present,
-                    isForOnePod,
-                    isWritable ? fsGroup : OptionalInt.empty());
+            Waiter patience = Waiter.upTo(HOLDER_PATIENCE);
+            while (true) {
+                try {
+                    bind(
+                            PublishSettings.noting(info, wanted),
+                            target,
+                            present,
+                            isForOnePod,
+                            isWritable ? fsGroup : OptionalInt.empty());
+                    break;
+                } catch (MountException e) {
+                    if (e.kind() != MountException.Kind.BUSY || !wanted.isExclusive() || patience.hasGivenUp()) {
+                        throw e;
+                    }
+                }
+                // Lets the calls for other volumes take the lock.
+                Waiter.upTo(HOLDER_PATIENCE).sleep(100);
+            }
         }
         try {
             fsGroups.await(target, FS_GROUP_PATIENCE);
@@ -114,6 +133,9 @@ final class PodMounts {
         }
         Optional<MountSettings> shared = holder.mounts().stream()
                 .filter(mount -> PublishSettings.canShare(mount, wanted))
+                // One that has lost its lease never works again.
+                .filter(mount ->
+                        !mount.isExclusive() || holder.status(mount.id()).served())
                 .findAny();
         if (shared.isPresent() && isForOnePod) {
             throw CsiCalls.failure(
@@ -174,6 +196,18 @@ final class PodMounts {
             } catch (MountException e) {
                 LOG.warn("The mount of {} keeps its former credentials: {}", mount.source(), Reasons.of(e));
             }
+        }
+        if (mount.isExclusive()) {
+            reportProblem(present.path(), holder.status(mount.id()));
+        }
+    }
+
+    /** Makes an event of a refused change or a lost lease, which no program may have been told of. */
+    private void reportProblem(String target, MountStatus status) {
+        if (status.isFailing() && reportedLosses.asMap().putIfAbsent(target + status.served(), true) == null) {
+            throw CsiCalls.failure(
+                    Status.FAILED_PRECONDITION,
+                    status.problem() + (status.served() ? "" : ". Delete the pod: a new one gets a new mount"));
         }
     }
 

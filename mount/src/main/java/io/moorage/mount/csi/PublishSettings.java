@@ -32,10 +32,11 @@ final class PublishSettings {
     private PublishSettings() {}
 
     /** Returns the settings of a new mount below a directory. Throws INVALID_ARGUMENT. */
-    static MountSettings read(NodePublishVolumeRequest request, Path mounts) {
+    static MountSettings read(NodePublishVolumeRequest request, Path mounts, String machine) {
         String id = CsiCalls.required("volume_id", request.getVolumeId());
         AccessModes.check(List.of(request.getVolumeCapability()));
-        ClassParameters.refuseUnknown("PersistentVolume", request.getVolumeContextMap(), List.of());
+        ClassParameters.refuseUnknown(
+                "PersistentVolume", request.getVolumeContextMap(), List.of(ClassParameters.EXCLUSIVE));
         Matcher source = EXISTING.matcher(
                 ResourceHandle.parse(id).map(ResourceHandle::name).orElse(id));
         if (!source.matches()) {
@@ -44,19 +45,29 @@ final class PublishSettings {
         }
         String directory = Objects.requireNonNullElse(source.group(3), "");
         String name = UUID.randomUUID().toString();
+        String state = Objects.requireNonNullElse(source.group(2), "");
+        String namespace = request.getVolumeContextOrDefault(ClassParameters.OF_KUBERNETES + "pod.namespace", "");
+        boolean readOnly = request.getReadonly() || AccessModes.isReadOnly(request.getVolumeCapability());
+        // A pod that only reads needs no lease, on any machine.
+        boolean isExclusive =
+                ClassParameters.isExclusive("PersistentVolume", request.getVolumeContextMap()) && !readOnly;
+        if (isExclusive) {
+            AccessModes.checkOneWritingMachine(request.getVolumeCapability());
+        }
         return new MountSettings(
                 name,
                 mounts.resolve(name),
                 access(request.getSecretsMap()),
                 source.group(1),
-                Objects.requireNonNullElse(source.group(2), ""),
+                state,
                 directory.isEmpty() ? "" : directory + "/",
-                request.getReadonly() || AccessModes.isReadOnly(request.getVolumeCapability()),
+                readOnly,
                 /* kernelLocks= */ false,
                 /* allowOther= */ true,
-                Map.of(
-                        NAMESPACE,
-                        request.getVolumeContextOrDefault(ClassParameters.OF_KUBERNETES + "pod.namespace", "")));
+                isExclusive
+                        ? MountSettings.holderName("the pods of namespace " + namespace + " on machine " + machine)
+                        : "",
+                Map.of(NAMESPACE, namespace));
     }
 
     /** Adds a label, so that a new pod does not share the mount of a directory or snapshot that was replaced, or of a former grant. */
@@ -75,6 +86,7 @@ final class PublishSettings {
                 settings.readOnly(),
                 settings.kernelLocks(),
                 settings.allowOther(),
+                settings.exclusiveHolder(),
                 labels);
     }
 
@@ -91,7 +103,9 @@ final class PublishSettings {
 
     /** Returns whether both show the same files in the same way. */
     static boolean isSameView(MountSettings one, MountSettings other) {
-        return one.source().equals(other.source()) && one.readOnly() == other.readOnly();
+        return one.source().equals(other.source())
+                && one.readOnly() == other.readOnly()
+                && one.isExclusive() == other.isExclusive();
     }
 
     private static ApiAccess access(Map<String, String> secret) {

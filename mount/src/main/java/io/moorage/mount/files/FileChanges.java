@@ -3,13 +3,15 @@ package io.moorage.mount.files;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.MountClock;
+import io.moorage.mount.remote.RemoteErrors;
 import io.moorage.protocol.FileModes;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.CopyCall;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
-import java.io.Reader;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /** Changes the size, mode, owner, time and extended attributes of a file, after its unsent writes. Each change is one call. Thread-safe. */
 @NullMarked
-public final class FileChanges {
+final class FileChanges {
     private static final Logger LOG = LoggerFactory.getLogger(FileChanges.class);
 
     private final MountClock clock;
@@ -40,7 +42,7 @@ public final class FileChanges {
      * that looks like ftruncate(2). That would cut off what other mounts have written, or fill the place of dropped writes with zeros. So
      * a truncation that may be the kernel's fails with ESTALE if it could do either. The kernel ignores that error.
      */
-    public Inode truncate(Caller caller, long number, WriteCall.Builder call, boolean dropsPrivileges) {
+    Inode truncate(Caller caller, long number, WriteCall.Builder call, boolean dropsPrivileges) {
         HandleTable.Handle handle = openFiles.get(number);
         openFiles.checkNotFenced(handle);
         Inode inode = handle.inode;
@@ -73,7 +75,7 @@ public final class FileChanges {
     }
 
     /** Applies a call that has no bytes. With {@code dropsPrivileges}, it also clears setuid and setgid, unless it sets the mode. */
-    public Inode apply(Caller caller, WriteCall.Builder call, boolean dropsPrivileges) {
+    Inode apply(Caller caller, WriteCall.Builder call, boolean dropsPrivileges) {
         return apply(caller, call, dropsPrivileges, null);
     }
 
@@ -104,14 +106,33 @@ public final class FileChanges {
         }
     }
 
-    public void punchHole(Caller caller, long fileId, long offset, long length) {
+    void punchHole(Caller caller, long fileId, long offset, long length) {
         WriteRange.Builder hole =
                 WriteRange.newBuilder().setOffset(offset).setLength(length).setHole(true);
         apply(caller, WriteCall.newBuilder().setFileId(fileId).addRanges(hole), false);
     }
 
+    /** Returns how many bytes the target now shares with the source. */
+    long copy(Caller caller, CopyCall.Builder call) {
+        if (call.getLength() <= StoreLimits.MAX_INLINE_BYTES) {
+            // A program that copies in small pieces would wait for a commit of each.
+            throw new Errno(Errno.EOPNOTSUPP);
+        }
+        writeBack.drain(caller, call.getFromFileId());
+        writeBack.drain(caller, call.getToFileId());
+        call.setModified(FileModes.timestamp(clock.now()));
+        long length = RemoteErrors.unlessUnknown(
+                        Errno.EOPNOTSUPP,
+                        () -> inodes.change(caller, MountRequest.newBuilder().setCopy(call), null))
+                .getLength();
+        if (length > 0) {
+            inodes.get(call.getToFileId()).written(call.getToOffset() + length);
+        }
+        return length;
+    }
+
     /** Grows a file to at least a size. A truncation would cut off what another mount has just added. */
-    public void grow(Caller caller, long fileId, long size) {
+    void grow(Caller caller, long fileId, long size) {
         writeBack.drain(caller, fileId);
         Inode inode = inodes.get(fileId);
         if (inodes.ask(caller, inode).getSize() < size) {

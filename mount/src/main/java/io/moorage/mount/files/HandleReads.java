@@ -1,7 +1,6 @@
 package io.moorage.mount.files;
 
 import io.moorage.mount.budget.BufferPool;
-import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.MountRequest;
@@ -119,17 +118,7 @@ final class HandleReads {
     }
 
     private void fill(Inode inode, Segment segment) {
-        try {
-            fetch(segment, inode, range(segment.offset, segment.length), (response, body) -> {
-                if (response.getLength() == segment.length) {
-                    segment.fill(body);
-                }
-            });
-        } catch (Errno e) {
-            // A read that needs these bytes asks again, and gets the error itself.
-        } finally {
-            segment.end();
-        }
+        segment.fetch(receiver -> fetch(segment, inode, range(segment.offset, segment.length), receiver));
     }
 
     private static ReadCall.Builder range(long offset, int length) {

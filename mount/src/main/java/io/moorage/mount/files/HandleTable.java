@@ -88,7 +88,7 @@ final class HandleTable {
         }
     }
 
-    synchronized Handle open(Caller caller, long fileId, VolumeFiles.Access access) {
+    synchronized Handle open(Caller caller, long fileId, MountedTree.Access access) {
         long prefix = caller.id() << SLOT_BITS;
         if (caller.isResent()) {
             for (Handle handle : handles.values()) {

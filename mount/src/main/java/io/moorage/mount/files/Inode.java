@@ -1,5 +1,6 @@
 package io.moorage.mount.files;
 
+import io.moorage.mount.files.MountedTree.Shown;
 import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.Waiter;
 import java.util.Objects;
@@ -22,12 +23,13 @@ import org.jspecify.annotations.Nullable;
  * may have cached them, and readers are shown the shifted time until a second after that.
  *
  * <p><b>Names.</b> The kernel keeps a name for a second, and does not tell by which name it opens a file. So the daemon lets it have only
- * one name for a file at a time, and an open compares that with the file's present key.
+ * one name for a file at a time, and an open compares that with the file's present key. The names of a file that has several are not
+ * cached at all, but the kernel may still have the one from before the file got more.
  */
 @NullMarked
-public final class Inode {
-    /** Attributes for the kernel, and whether it may keep them. */
-    public record Shown(Stat stat, boolean cacheable) {}
+final class Inode {
+    /** A directory entry. */
+    record Name(long directory, String name) {}
 
     /** How long the kernel may use a name: its timeout, and some time for the reply to arrive. */
     private static final long NAME_LIFETIME_NANOS = TimeUnit.MILLISECONDS.toNanos(1100);
@@ -65,10 +67,16 @@ public final class Inode {
 
     /** Changes with the bytes, also with those that are not committed yet. */
     private long generation;
-    /** Of the key under which the kernel last found the file, and of the directory's id and the name. */
+    /** Of the key under which the kernel last found the file. */
     private int keyHash;
 
-    private int linkHash;
+    /** The last name that the kernel was allowed to cache. */
+    private @Nullable Name name;
+
+    /** Whether it was also the last one that the kernel has got. */
+    private boolean isNameCached;
+
+    private boolean wasNamed;
     /** 0 if this daemon has not told the kernel any name. */
     private long namedAt;
 
@@ -90,7 +98,7 @@ public final class Inode {
         this.expiredAt = clock.nanos() - OVERTAKING_NANOS;
     }
 
-    public long id() {
+    long id() {
         return id;
     }
 
@@ -163,7 +171,7 @@ public final class Inode {
         boolean cacheable = kernelSize.shown(shown.size()) && !pagesMayBeOld && askedAt > outdatedAt;
         kernelMayCache |= cacheable;
         shiftMayBeUnderWay = (toReader || hasRefusedPages) ? pagesMayBeOld : shiftMayBeUnderWay;
-        return new Shown(shown, cacheable);
+        return new Shown(shown, cacheable, isNameCached);
     }
 
     /** Notes that the file may have changed until a time. */
@@ -208,27 +216,48 @@ public final class Inode {
         return current;
     }
 
-    static int linkHash(long directory, String name) {
-        return 31 * Long.hashCode(directory) + name.hashCode();
-    }
-
-    synchronized void named(int hashOfKey, int hashOfLink) {
-        keyHash = hashOfKey;
-        linkHash = hashOfLink;
-        namedAt = clock.nanos();
+    synchronized void named(int hashOfKey, Name entry) {
+        wasNamed = true;
+        isNameCached = stat().otherNames() == 0;
+        if (isNameCached) {
+            keyHash = hashOfKey;
+            name = entry;
+            namedAt = clock.nanos();
+        } else if (namedAt == 0) {
+            namedAt = clock.nanos() - NAME_LIFETIME_NANOS;
+        }
     }
 
     /** Renews the time of the kernel's cached directory entry. Returns false if the last entry had another name. */
-    synchronized boolean namedAgain(int hashOfLink) {
-        boolean same = namedAt != 0 && linkHash == hashOfLink;
+    synchronized boolean namedAgain(Name entry) {
+        boolean same = isNameCached && entry.equals(name);
         namedAt = same ? clock.nanos() : namedAt;
         return same;
     }
 
+    /** Notes that this mount has renamed one of several names. */
+    synchronized void renamed(Name from, Name to, int hashOfKey) {
+        if (from.equals(name)) {
+            name = to;
+            keyHash = hashOfKey;
+        }
+    }
+
+    /** Notes that this mount has removed one of several names. */
+    synchronized void unnamed(Name entry) {
+        if (entry.equals(name)) {
+            namedAt = clock.nanos() - NAME_LIFETIME_NANOS;
+        }
+    }
+
+    synchronized @Nullable Name cachedName() {
+        return name;
+    }
+
     /** Returns how long the kernel may still know the file by another name, in milliseconds. */
-    synchronized long otherNameLastsMs(int hashOfLink) {
+    synchronized long otherNameLastsMs(Name entry) {
         long left = namedAt + NAME_LIFETIME_NANOS - clock.nanos();
-        return namedAt == 0 || linkHash == hashOfLink || left <= 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(left) + 1;
+        return namedAt == 0 || entry.equals(name) || left <= 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(left) + 1;
     }
 
     /**
@@ -247,7 +276,7 @@ public final class Inode {
 
     /** Whether this daemon has told the kernel a name of the file. */
     synchronized boolean hasName() {
-        return linkHash != 0 || keyHash != 0;
+        return wasNamed;
     }
 
     /** Whether the kernel has been told this key, as by a rename of this mount that overtook an open. */
@@ -285,7 +314,15 @@ public final class Inode {
         return removedHere;
     }
 
-    /** For a file that an earlier daemon has opened, and perhaps unlinked. */
+    /** Notes that the file has a name after a change by this mount, so that nothing is to be released. */
+    synchronized void keepsAName() {
+        if (removalsInFlight <= 1) {
+            removedHere = false;
+            kept = false;
+        }
+    }
+
+    /** For a file that was created without a name, or that an earlier daemon has opened and perhaps unlinked. */
     synchronized void mayBeKept() {
         kept = true;
     }

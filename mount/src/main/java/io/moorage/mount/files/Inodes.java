@@ -131,7 +131,7 @@ final class Inodes implements Closeable {
         ownCommits.add(response);
     }
 
-    private void observeChange(MountedFile file, long askedAt) {
+    void observeChange(MountedFile file, long askedAt) {
         Stat stat = Stat.of(file);
         long countsAsAsked = freshness.changedHere(Freshness.ofFile(stat.id()), askedAt);
         Inode inode = observe(stat, askedAt);
@@ -189,7 +189,7 @@ final class Inodes implements Closeable {
 
     /** Caches a directory entry that the daemon sends to the kernel. */
     void name(long directory, String name, Inode inode, int keyHash, long askedAt) {
-        inode.named(keyHash, Inode.linkHash(directory, name));
+        inode.named(keyHash, new Inode.Name(directory, name));
         cache.names.put(
                 new MetadataCache.NameKey(token, directory, name), new MetadataCache.Named(inode.id(), askedAt));
     }

@@ -1,12 +1,12 @@
 package io.moorage.mount.files;
 
 import com.google.protobuf.ByteString;
+import io.moorage.mount.files.MountedTree.Shown;
+import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.Waiter;
-import io.moorage.protocol.v1.ListCall;
-import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.MountedFile;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +29,8 @@ public final class Listings {
     /** The offset of the first name. Lower ones are free for "." and "..". */
     public static final long FIRST_OFFSET = 2048;
 
-    private static final int PAGE_ENTRIES = 500;
+    public static final int PAGE_ENTRIES = 500;
+
     private static final int READ_BYTES = 32 * 1024;
 
     /** Of a record before its name: the time of the call, the hash of the key, the attributes, the length of the name. */
@@ -39,19 +40,27 @@ public final class Listings {
     public interface Sink {
         boolean hasRoomFor(byte[] name);
 
-        /** The inode is null if the name may have changed since it was listed. */
-        void add(byte[] name, Stat listed, @Nullable Inode inode, long nextOffset);
+        /** There are no present attributes if the name may have changed since it was listed. */
+        void add(byte[] name, Stat listed, @Nullable Shown present, long nextOffset);
     }
 
-    private final MountContext mount;
-    private final Inodes inodes;
-    private final Freshness freshness;
+    /** Where names come from. */
+    public interface Source {
+        /** Returns the answer to a ListCall. */
+        MountResponse page(Waiter waiter, long directory, String after);
+
+        /** Returns the attributes with which the kernel may cache a name that was listed at a time; null if it has to look it up. */
+        @Nullable
+        Shown confirm(long directory, String name, Stat listed, int keyHash, long askedAt);
+    }
+
+    private final MountClock clock;
+    private final Source source;
     private final Path directory;
 
-    Listings(MountContext mount, Inodes inodes, Freshness freshness) throws IOException {
-        this.mount = mount;
-        this.inodes = inodes;
-        this.freshness = freshness;
+    public Listings(MountContext mount, Source source) throws IOException {
+        this.clock = mount.clock();
+        this.source = source;
         this.directory = Files.createDirectories(mount.directory().resolve("listings"));
     }
 
@@ -79,43 +88,33 @@ public final class Listings {
         }
     }
 
-    private void fetchPage(Waiter waiter, long directoryId, FileChannel file, ByteBuffer header) {
-        ListCall.Builder call = ListCall.newBuilder()
-                .setDirectory(inodes.ref(directoryId))
-                .setAfterBytes(ByteString.copyFrom(header.slice(12, header.getInt(8))))
-                .setLimit(PAGE_ENTRIES);
+    private void fetchPage(Waiter waiter, long directoryId, FileChannel file, ByteBuffer header) throws IOException {
+        String after = ByteString.copyFrom(header.slice(12, header.getInt(8))).toStringUtf8();
         long position = Math.max(header.getLong(0), FIRST_OFFSET);
-        long askedAt = mount.clock().nanos();
-        mount.client().call(waiter, MountRequest.newBuilder().setList(call), null, (response, body) -> {
-            ByteBuffer page = encode(response.getFilesList(), askedAt);
-            header.clear().putLong(position + page.remaining());
-            header.putInt(response.getNextBytes().size())
-                    .put(response.getNextBytes().toByteArray());
-            write(file, page, position);
-            write(file, header.slice(0, header.position()), 0);
-        });
+        long askedAt = clock.nanos();
+        MountResponse response = source.page(waiter, directoryId, after);
+        ByteBuffer page = encode(response.getFilesList(), askedAt);
+        header.clear().putLong(position + page.remaining());
+        header.putInt(response.getNextBytes().size())
+                .put(response.getNextBytes().toByteArray());
+        write(file, page, position);
+        write(file, header.slice(0, header.position()), 0);
     }
 
-    private ByteBuffer encode(List<MountedFile> files, long askedAt) {
+    private static ByteBuffer encode(List<MountedFile> files, long askedAt) {
         ByteBuffer page = ByteBuffer.allocate(files.stream()
                 .mapToInt(file -> RECORD_BYTES + file.getNameBytes().size())
                 .sum());
         for (MountedFile file : files) {
-            inodes.rememberKey(file);
             Stat.of(file).encode(page.putLong(askedAt).putInt(file.getKey().hashCode()));
             file.getNameBytes().copyTo(page.putShort((short) file.getNameBytes().size()));
         }
         return page.flip();
     }
 
-    /** Fails unchecked, because the client would take an IOException for a broken connection. */
-    private static void write(FileChannel file, ByteBuffer bytes, long position) {
-        try {
-            while (bytes.hasRemaining()) {
-                file.write(bytes, position + bytes.position());
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+    private static void write(FileChannel file, ByteBuffer bytes, long position) throws IOException {
+        while (bytes.hasRemaining()) {
+            file.write(bytes, position + bytes.position());
         }
     }
 
@@ -130,14 +129,8 @@ public final class Listings {
             }
             records.get(name);
             String text = new String(name, StandardCharsets.UTF_8);
-            Inode inode = null;
-            if (freshness.isFresh(Freshness.ofFile(stat.id()), askedAt)
-                    && freshness.isFresh(Freshness.ofName(directoryId, text), askedAt)
-                    && inodes.get(stat.id()).otherNameLastsMs(Inode.linkHash(directoryId, text)) == 0) {
-                inode = inodes.observe(stat, askedAt);
-                inodes.name(directoryId, text, inode, keyHash, askedAt);
-            }
-            sink.add(name, stat, inode, offset + records.position());
+            sink.add(
+                    name, stat, source.confirm(directoryId, text, stat, keyHash, askedAt), offset + records.position());
         }
     }
 }

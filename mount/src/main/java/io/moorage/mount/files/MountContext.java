@@ -49,6 +49,8 @@ public record MountContext(
 
     /** Whether locks hold across mounts. They need a session, and that needs the right to write. */
     public boolean hasClusterLocks() {
-        return !settings.kernelLocks() && facts.readOnlyReason().isEmpty();
+        return !settings.kernelLocks()
+                && !settings.isExclusive()
+                && facts.readOnlyReason().isEmpty();
     }
 }

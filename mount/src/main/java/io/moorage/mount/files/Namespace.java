@@ -1,8 +1,11 @@
 package io.moorage.mount.files;
 
 import io.moorage.mount.linux.Errno;
+import io.moorage.mount.remote.RemoteErrors;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.CreateCall;
+import io.moorage.protocol.v1.ExchangeCall;
+import io.moorage.protocol.v1.LinkCall;
 import io.moorage.protocol.v1.LookupCall;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
@@ -13,17 +16,18 @@ import io.moorage.protocol.v1.RemoveCall;
 import java.util.concurrent.Executor;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Looks up, creates, removes and renames files. Each change is one call, and durable when it returns. Thread-safe.
+ * Looks up, creates, links, removes and renames files. Each change is one call, and durable when it returns. Thread-safe.
  *
  * <p>That a name does not exist is never taken from a cache, so that a file can be opened as soon as another mount has created it. That it
  * exists is cached only by mounts that cannot write. The kernel fails an exclusive create, a mkdir or a rename with EEXIST by itself if its
  * lookup finds the name, and a lookup does not tell what it is for.
  */
 @NullMarked
-public final class Namespace {
+final class Namespace {
     private final MountContext mount;
     private final Inodes inodes;
     private final Freshness freshness;
@@ -46,18 +50,14 @@ public final class Namespace {
                 && mount.isReadOnly()
                 && freshness.isFresh(Freshness.ofName(directory, name), named.askedAt())) {
             Inode inode = inodes.get(named.id());
-            if (inodes.isFresh(inode) && inode.namedAgain(Inode.linkHash(directory, name))) {
+            if (inodes.isFresh(inode) && inode.namedAgain(new Inode.Name(directory, name))) {
                 return inode;
             }
         }
-        LookupCall.Builder call =
-                LookupCall.newBuilder().setDirectory(inodes.ref(directory)).setName(name);
         long askedAt = mount.clock().nanos();
         MountedFile file;
         try {
-            file = mount.client()
-                    .call(waiter, MountRequest.newBuilder().setLookup(call))
-                    .getFile();
+            file = ask(waiter, directory, name);
         } catch (Errno e) {
             if (e.number() == Errno.ENOENT) {
                 // Spares a rename to this name the search for an open file.
@@ -67,16 +67,46 @@ public final class Namespace {
         }
         inodes.rememberKey(file);
         Inode inode = inodes.observe(Stat.of(file), askedAt);
-        if (awaitOtherName(waiter, inode, directory, name)) {
+        if (file.getOtherNames() == 0 && awaitOtherName(waiter, inode, directory, name)) {
             return lookup(waiter, directory, name);
         }
         inodes.name(directory, name, inode, file.getKey().hashCode(), askedAt);
         return inode;
     }
 
+    /**
+     * For the open of a file with several names, whose key does not tell by which one the kernel has found it. Returns whether the one name
+     * that the kernel may have cached still leads to the file. If not, it first waits until the kernel has let go of that name.
+     */
+    boolean keepsCachedName(Waiter waiter, Inode inode) {
+        Inode.Name cached = inode.cachedName();
+        if (cached == null) {
+            return false;
+        }
+        try {
+            if (ask(waiter, cached.directory(), cached.name()).getPosix().getFileId() == inode.id()) {
+                return true;
+            }
+        } catch (Errno e) {
+            if (e.number() != Errno.ENOENT && e.number() != Errno.ESTALE) {
+                throw e;
+            }
+        }
+        awaitOtherName(waiter, inode, 0, "");
+        return false;
+    }
+
+    private MountedFile ask(Waiter waiter, long directory, String name) {
+        LookupCall.Builder call =
+                LookupCall.newBuilder().setDirectory(inodes.ref(directory)).setName(name);
+        return mount.client()
+                .call(waiter, MountRequest.newBuilder().setLookup(call))
+                .getFile();
+    }
+
     /** If another mount has renamed a file, waits up to a second until the kernel has let go of its old name. Returns whether it has waited. */
     private boolean awaitOtherName(Waiter waiter, Inode inode, long directory, String name) {
-        long waitMs = inode.otherNameLastsMs(Inode.linkHash(directory, name));
+        long waitMs = inode.otherNameLastsMs(new Inode.Name(directory, name));
         if (waitMs > 0) {
             // The old name must not be confirmed from the cache meanwhile.
             freshness.allChanged();
@@ -86,13 +116,39 @@ public final class Namespace {
         return waitMs > 0;
     }
 
-    public Inode create(Caller caller, CreateCall.Builder call) {
+    Inode create(Caller caller, CreateCall.Builder call) {
         long askedAt = mount.clock().nanos();
         MountResponse response = change(caller, MountRequest.newBuilder().setCreate(call));
         return added(call.getDirectoryId(), call.getName(), response.getFile(), askedAt);
     }
 
-    public void remove(Caller caller, long directory, String name, boolean isDirectory) {
+    Inode createUnnamed(Caller caller, CreateCall.Builder call) {
+        long askedAt = mount.clock().nanos();
+        MountResponse response = RemoteErrors.unlessUnknown(
+                Errno.EOPNOTSUPP, () -> change(caller, MountRequest.newBuilder().setCreateUnnamed(call)));
+        return inodes.observe(Stat.of(response.getFile()), askedAt);
+    }
+
+    Inode link(Caller caller, LinkCall.Builder call) {
+        long askedAt = mount.clock().nanos();
+        MountResponse response = RemoteErrors.unlessUnknown(
+                Errno.EPERM, () -> change(caller, MountRequest.newBuilder().setLink(call)));
+        Inode inode = added(call.getDirectoryId(), call.getName(), response.getFile(), askedAt);
+        inode.keepsAName();
+        return inode;
+    }
+
+    void exchange(Caller caller, ExchangeCall.Builder call) {
+        long askedAt = mount.clock().nanos();
+        MountResponse response = change(caller, MountRequest.newBuilder().setExchange(call));
+        Inode.Name first = new Inode.Name(call.getFirstDirectoryId(), call.getFirstName());
+        Inode.Name second = new Inode.Name(call.getSecondDirectoryId(), call.getSecondName());
+        inodes.observeChange(response.getFiles(0), askedAt);
+        moved(caller, response.getFile(), first, second, askedAt);
+        moved(caller, response.getFiles(0), second, first, askedAt);
+    }
+
+    void remove(Caller caller, long directory, String name, boolean isDirectory) {
         RemoveCall.Builder call =
                 RemoveCall.newBuilder().setDirectoryId(directory).setName(name).setDirectory(isDirectory);
         replacing(
@@ -102,24 +158,36 @@ public final class Namespace {
                 keep -> change(caller, MountRequest.newBuilder().setRemove(call.setKeepFileId(keep))));
     }
 
-    public void move(Caller caller, MoveCall.Builder call) {
+    void move(Caller caller, MoveCall.Builder call) {
         long askedAt = mount.clock().nanos();
         MountResponse response = replacing(
                 caller,
                 call.getToDirectoryId(),
                 call.getToName(),
                 keep -> change(caller, MountRequest.newBuilder().setMove(call.setKeepFileId(keep))));
-        freshness.changed(Freshness.ofName(call.getFromDirectoryId(), call.getFromName()));
-        if (Stat.of(response.getFile()).type() == Stat.DIRECTORY) {
+        response.getFilesList().forEach(replaced -> inodes.observeChange(replaced, askedAt));
+        moved(
+                caller,
+                response.getFile(),
+                new Inode.Name(call.getFromDirectoryId(), call.getFromName()),
+                new Inode.Name(call.getToDirectoryId(), call.getToName()),
+                askedAt);
+    }
+
+    /** Follows the kernel, which moves its cached directory entry. */
+    private void moved(Caller caller, MountedFile file, Inode.Name from, Inode.Name to, long askedAt) {
+        freshness.changed(Freshness.ofName(from.directory(), from.name()));
+        if (Stat.of(file).type() == Stat.DIRECTORY) {
             treeMovedAt = mount.clock().nanos();
             freshness.allChanged();
         }
-        awaitOtherName(
-                caller,
-                inodes.get(response.getFile().getPosix().getFileId()),
-                call.getFromDirectoryId(),
-                call.getFromName());
-        added(call.getToDirectoryId(), call.getToName(), response.getFile(), askedAt);
+        Inode inode = inodes.get(file.getPosix().getFileId());
+        if (file.getOtherNames() == 0) {
+            awaitOtherName(caller, inode, from.directory(), from.name());
+        } else {
+            inode.renamed(from, to, file.getKey().hashCode());
+        }
+        added(to.directory(), to.name(), file, askedAt);
     }
 
     /** Makes a change that takes a name from its file. The change gets the file's id if that is open here, and else 0. */
@@ -129,7 +197,12 @@ public final class Namespace {
         long id = named != null ? named.id() : findOpen(caller, directory, name);
         Inode victim = id == 0 ? null : inodes.pin(id);
         try {
-            return change.apply(victim != null && victim.beginRemoval() ? id : 0);
+            MountResponse response = change.apply(victim != null && victim.beginRemoval() ? id : 0);
+            if (victim != null && hasAName(response, id)) {
+                victim.keepsAName();
+                victim.unnamed(new Inode.Name(directory, name));
+            }
+            return response;
         } finally {
             freshness.changed(Freshness.ofName(directory, name));
             if (victim != null) {
@@ -139,6 +212,11 @@ public final class Namespace {
                 inodes.unpin(victim);
             }
         }
+    }
+
+    private static boolean hasAName(MountResponse response, long id) {
+        return Stream.concat(Stream.of(response.getFile()), response.getFilesList().stream())
+                .anyMatch(file -> file.getPosix().getFileId() == id && !file.getUnlinked());
     }
 
     private long findOpen(Caller caller, long directory, String name) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * as a few MiB. It is only a cache: when a segment fails, is outdated, or no buffer is free, the caller reads for itself.
  */
 @NullMarked
-final class ReadAhead {
+public final class ReadAhead {
     private static final int MIN_SEGMENT_BYTES = 256 * 1024;
     private static final int MAX_SEGMENTS = 2;
 
@@ -36,7 +36,7 @@ final class ReadAhead {
     private static final long MAX_IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** The file that is read. */
-    interface Source {
+    public interface Source {
         /** Changes with the bytes and the size. */
         long generation();
 
@@ -53,7 +53,7 @@ final class ReadAhead {
     private long runBytes;
     private long usedAt;
 
-    ReadAhead(BufferPool pool, MountClock clock) {
+    public ReadAhead(BufferPool pool, MountClock clock) {
         this.clock = clock;
         this.pool = pool;
     }
@@ -66,7 +66,7 @@ final class ReadAhead {
     }
 
     /** Passes the bytes of a range to {@code reply}, fewer at the end of the file. Returns false if it does not have them. */
-    boolean read(Waiter waiter, Source source, long offset, int length, Consumer<List<ByteBuffer>> reply) {
+    public boolean read(Waiter waiter, Source source, long offset, int length, Consumer<List<ByteBuffer>> reply) {
         long generation = source.generation();
         long size = source.size();
         long end = Math.min(offset + length, size);
@@ -149,13 +149,13 @@ final class ReadAhead {
     }
 
     /** Frees the buffers of a reader that has paused. */
-    synchronized void clearIfIdle() {
+    public synchronized void clearIfIdle() {
         if (!segments.isEmpty() && clock.nanos() - usedAt > MAX_IDLE_NANOS) {
             clear();
         }
     }
 
-    synchronized void clear() {
+    public synchronized void clear() {
         segments.forEach(Segment::drop);
         segments.clear();
         runBytes = 0;

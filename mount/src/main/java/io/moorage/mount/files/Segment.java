@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * and has no claims. All offsets are those of the file.
  */
 @NullMarked
-final class Segment implements Waiter {
+public final class Segment implements Waiter {
 
     /** The bytes of one read. Must be closed. */
     final class Claim implements AutoCloseable {
@@ -56,8 +57,8 @@ final class Segment implements Waiter {
         }
     }
 
-    final long offset;
-    final int length;
+    public final long offset;
+    public final int length;
     final long generation;
 
     private final BufferPool pool;
@@ -114,6 +115,21 @@ final class Segment implements Waiter {
         readFrom = Math.max(readFrom, claim.from);
         changed();
         return claim;
+    }
+
+    /** Makes the call for its range, takes the bytes, and ends. */
+    public void fetch(Consumer<MountClient.Receiver> call) {
+        try {
+            call.accept((response, body) -> {
+                if (response.getLength() == length) {
+                    fill(body);
+                }
+            });
+        } catch (Errno e) {
+            // A read that needs these bytes asks again, and gets the error itself.
+        } finally {
+            end();
+        }
     }
 
     /** Reads all its bytes. A second attempt is refused, because reads may be using the bytes of the first. */

@@ -12,7 +12,6 @@ import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.WriteCall;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -22,6 +22,7 @@ public record Stat(
         long changedSeconds,
         int changedNanos,
         boolean unlinked,
+        int otherNames,
         boolean hasExtendedAttributes) {
     public static final int TYPE_MASK = FileModes.TYPE_BITS;
     public static final int SYMBOLIC_LINK = FileModes.LINK;
@@ -36,7 +37,7 @@ public record Stat(
 
     static final int ENCODED_BYTES = 70;
 
-    static Stat of(MountedFile file) {
+    public static Stat of(MountedFile file) {
         PosixFields posix = file.getPosix();
         return new Stat(
                 posix.getFileId(),
@@ -51,6 +52,7 @@ public record Stat(
                 posix.getChanged().getSeconds(),
                 posix.getChanged().getNanos(),
                 file.getUnlinked(),
+                file.getOtherNames(),
                 posix.getAttributesCount() > 0);
     }
 
@@ -59,11 +61,11 @@ public record Stat(
     }
 
     /** Returns the permissions that remain after a write or a change of owner. Setgid without execution is not a privilege. */
-    int unprivilegedPermissions() {
+    public int unprivilegedPermissions() {
         return mode & ~TYPE_MASK & ~SET_USER_ID & ~((mode & GROUP_EXECUTES) == 0 ? 0 : SET_GROUP_ID);
     }
 
-    boolean isPrivileged() {
+    public boolean isPrivileged() {
         return unprivilegedPermissions() != (mode & ~TYPE_MASK);
     }
 
@@ -94,6 +96,7 @@ public record Stat(
                 seconds,
                 nanos,
                 unlinked,
+                otherNames,
                 hasExtendedAttributes);
     }
 
@@ -111,6 +114,7 @@ public record Stat(
                 changedSeconds,
                 changedNanos,
                 isUnlinked,
+                otherNames,
                 hasExtendedAttributes);
     }
 
@@ -121,7 +125,9 @@ public record Stat(
                 .putInt(modifiedNanos)
                 .putLong(changedSeconds)
                 .putInt(changedNanos);
-        to.put((byte) (unlinked ? 1 : 0)).put((byte) (hasExtendedAttributes ? 1 : 0));
+        // The listings of a former release have 0 or 1 in these two bytes, and continue under this one.
+        to.put((byte) ((unlinked ? 1 : 0) | ((otherNames >> 7) << 1)));
+        to.put((byte) ((hasExtendedAttributes ? 1 : 0) | (otherNames << 1)));
     }
 
     static Stat decode(ByteBuffer from) {
@@ -137,7 +143,8 @@ public record Stat(
                 from.getInt(),
                 from.getLong(),
                 from.getInt(),
-                from.get() != 0,
-                from.get() != 0);
+                (from.get(from.position()) & 1) != 0,
+                (Byte.toUnsignedInt(from.get()) >> 1 << 7) | (Byte.toUnsignedInt(from.get(from.position())) >> 1),
+                (from.get() & 1) != 0);
     }
 }

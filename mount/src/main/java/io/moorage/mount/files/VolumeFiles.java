@@ -1,13 +1,23 @@
 package io.moorage.mount.files;
 
 import com.google.protobuf.ByteString;
+import io.moorage.mount.files.MountedTree.Shown;
 import io.moorage.mount.linux.Errno;
+import io.moorage.mount.remote.RemoteErrors;
 import io.moorage.mount.remote.Waiter;
+import io.moorage.protocol.FileModes;
+import io.moorage.protocol.v1.CopyCall;
 import io.moorage.protocol.v1.CreateCall;
+import io.moorage.protocol.v1.ExchangeCall;
 import io.moorage.protocol.v1.ExtendedAttribute;
+import io.moorage.protocol.v1.FileTimestamp;
+import io.moorage.protocol.v1.LinkCall;
+import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountedFile;
+import io.moorage.protocol.v1.MoveCall;
 import io.moorage.protocol.v1.RangeLock;
-import java.io.Closeable;
+import io.moorage.protocol.v1.SeekCall;
+import io.moorage.protocol.v1.WriteCall;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -18,20 +28,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The file system of one mount. Its calls block, and fail with {@link Errno}. Thread-safe.
+ * The file system of a mount that shares its directory with other writers. Thread-safe.
  *
  * <p>It is consistent from close to open, as NFS is: {@link #flush} returns when the bytes are committed, and {@link #open} asks the
  * cluster. Between the two, {@link Freshness} decides what may come from a cache.
  */
 @NullMarked
-public final class VolumeFiles implements Closeable {
+public final class VolumeFiles implements MountedTree {
     private static final int MAX_BACKGROUND_CALLS = 4;
-
-    /** How a file is opened. Direct stands for O_DIRECT. */
-    public record Access(boolean writable, boolean direct) {}
-
-    /** A new handle, and whether the pages that the kernel has of its file are current. */
-    public record Opened(Inode inode, long handle, boolean keepsPages) {}
 
     private final MountContext mount;
     private final Freshness freshness;
@@ -59,16 +63,19 @@ public final class VolumeFiles implements Closeable {
         locks = new FileLocks(mount, inodes, openFiles, writeBack, background);
         changes = new FileChanges(mount.clock(), inodes, openFiles, writeBack);
         namespace = new Namespace(mount, inodes, freshness, openFiles, background);
-        listings = new Listings(mount, inodes, freshness);
+        listings = new Listings(mount, new SharedListings(mount, inodes, freshness, inode -> show(inode, false)));
         feed = new FeedFollower(mount, freshness, inodes);
         mount.lease().onLoss(() -> {
             locks.loseAll();
             // The daemon does not know which files have locks that stay in the kernel.
             openFiles.fence(handle -> handle.writable && !mount.hasClusterLocks());
+            mount.warnings()
+                    .accept("the mount has lost its lease, and with it its locks and unsent writes; "
+                            + "programs that had any get I/O errors, and must open their files again");
         });
     }
 
-    /** Must be called a few times a second. */
+    @Override
     public void tick() {
         if (!mount.isImmutable()) {
             feed.tick();
@@ -78,26 +85,30 @@ public final class VolumeFiles implements Closeable {
         openFiles.all().forEach(handle -> handle.readAhead.clearIfIdle());
     }
 
-    public Namespace namespace() {
-        return namespace;
+    @Override
+    public void connect(Caller caller) {
+        // The first change opens a session.
     }
 
-    public FileChanges changes() {
-        return changes;
+    @Override
+    public FileTimestamp now() {
+        return FileModes.timestamp(mount.clock().now());
     }
 
+    @Override
     public Listings listings() {
         return listings;
     }
 
     /** After ESTALE the kernel looks its path up again, once. These lookups must reach the cluster. */
+    @Override
     public void distrustCaches() {
         freshness.allChanged();
         probes.expectRetry();
     }
 
-    /** Returns the attributes of the file that has a name. */
-    public Inode.Shown lookup(Waiter waiter, long directory, String name) {
+    @Override
+    public Shown lookup(Waiter waiter, long directory, String name) {
         long arrivedAt = mount.clock().nanos();
         Inode inode = namespace.lookup(waiter, directory, name);
         probes.lookedUp(waiter, inode, arrivedAt);
@@ -105,20 +116,57 @@ public final class VolumeFiles implements Closeable {
     }
 
     /** Returns the attributes of a file for the kernel, with its unsent writes. */
-    public Inode.Shown show(Inode inode, boolean toReader) {
+    private Shown show(Inode inode, boolean toReader) {
         probes.willShow(inode);
         return inode.show(writeBack.effectOn(inode.id()), toReader);
     }
 
-    /** As {@link #show}, for the reply to a change of the attributes. */
-    public Inode.Shown showChanged(Inode inode) {
-        Inode.Shown shown = show(inode, false);
+    @Override
+    public Shown change(Caller caller, long handle, WriteCall.Builder call, boolean dropsPrivileges) {
+        Inode inode = call.hasTruncateTo() && handle != NO_HANDLE
+                ? changes.truncate(caller, handle, call, dropsPrivileges)
+                : changes.apply(caller, call, dropsPrivileges);
+        Shown shown = show(inode, false);
         inode.kernelSize.set(shown.stat().size());
         return shown;
     }
 
-    /** As {@link #show}, but fresh. A FIFO or a working directory that this mount has removed keeps its last attributes. */
-    public Inode.Shown stat(Waiter waiter, long fileId, boolean toReader) {
+    @Override
+    public void grow(Caller caller, long handle, long size) {
+        changes.grow(caller, usable(handle).inode.id(), size);
+    }
+
+    @Override
+    public void punchHole(Caller caller, long handle, long offset, long length) {
+        changes.punchHole(caller, usable(handle).inode.id(), offset, length);
+    }
+
+    @Override
+    public long copy(Caller caller, long fromHandle, long toHandle, CopyCall.Builder call) {
+        HandleTable.Handle target = openFiles.get(toHandle);
+        openFiles.reportToWrite(target);
+        return changes.copy(
+                caller, call.setFromFileId(usable(fromHandle).inode.id()).setToFileId(target.inode.id()));
+    }
+
+    @Override
+    public long seek(Caller caller, long handle, long offset, boolean toHole) {
+        long fileId = usable(handle).inode.id();
+        writeBack.drain(caller, fileId);
+        SeekCall.Builder call = SeekCall.newBuilder()
+                .setFile(inodes.ref(fileId))
+                .setOffset(offset)
+                .setToHole(toHole);
+        return RemoteErrors.unlessUnknown(
+                        Errno.ENOSYS,
+                        () -> mount.client()
+                                .call(caller, MountRequest.newBuilder().setSeek(call)))
+                .getLength();
+    }
+
+    /** A FIFO or a working directory that this mount has removed keeps its last attributes. */
+    @Override
+    public Shown stat(Waiter waiter, long fileId, boolean toReader) {
         Inode inode = inodes.get(fileId);
         try {
             boolean isRefreshed =
@@ -130,16 +178,18 @@ public final class VolumeFiles implements Closeable {
         } catch (Errno e) {
             Stat last = inode.statIfKnown();
             if (e.number() == Errno.ESTALE && last != null && inode.wasRemovedHere() && !inode.isOpen()) {
-                return new Inode.Shown(last.with(last.modifiedNanos(), true), false);
+                return new Shown(last.with(last.modifiedNanos(), true), false, false);
             }
             throw e;
         }
     }
 
+    @Override
     public ByteString readLink(Waiter waiter, long fileId) {
         return inodes.ask(waiter, inodes.get(fileId)).getLinkTarget();
     }
 
+    @Override
     public List<ExtendedAttribute> extendedAttributes(Waiter waiter, long fileId) {
         Inode inode = inodes.get(fileId);
         return inodes.isFresh(inode) && !inode.stat().hasExtendedAttributes()
@@ -147,13 +197,47 @@ public final class VolumeFiles implements Closeable {
                 : inodes.ask(waiter, inode).getPosix().getAttributesList();
     }
 
-    public Opened create(Caller caller, CreateCall.Builder call, Access access) {
+    @Override
+    public Shown make(Caller caller, CreateCall.Builder call) {
+        return show(namespace.create(caller, call), false);
+    }
+
+    @Override
+    public Created create(Caller caller, CreateCall.Builder call, Access access) {
         openFiles.requireRoom();
-        Inode inode = namespace.create(caller, call);
-        return new Opened(inode, openFiles.open(caller, inode.id(), access).number, inode.keepPages());
+        Inode inode = call.getName().isEmpty() ? namespace.createUnnamed(caller, call) : namespace.create(caller, call);
+        HandleTable.Handle handle = openFiles.open(caller, inode.id(), access);
+        if (call.getName().isEmpty()) {
+            handle.inode.mayBeKept();
+        }
+        Opened opened = new Opened(handle.number, inode.keepPages());
+        return new Created(show(inode, false), opened);
+    }
+
+    /** Commits the file's writes first, because programs publish a finished file by a link. */
+    @Override
+    public Shown link(Caller caller, LinkCall.Builder call) {
+        writeBack.drain(caller, call.getFileId());
+        return show(namespace.link(caller, call), false);
+    }
+
+    @Override
+    public void remove(Caller caller, long directory, String name, boolean isDirectory) {
+        namespace.remove(caller, directory, name, isDirectory);
+    }
+
+    @Override
+    public void move(Caller caller, MoveCall.Builder call) {
+        namespace.move(caller, call);
+    }
+
+    @Override
+    public void exchange(Caller caller, ExchangeCall.Builder call) {
+        namespace.exchange(caller, call);
     }
 
     /** Fails with ESTALE if the name by which the kernel found the file may belong to another one by now, or if the kernel has an outdated size. */
+    @Override
     public Opened open(Caller caller, long fileId, Access access) {
         boolean isRetry =
                 probes.isInherited(inodes.get(fileId)) && !inodes.get(fileId).hasName();
@@ -166,7 +250,10 @@ public final class VolumeFiles implements Closeable {
             Predicate<String> isExpected = namespace.expectedKey(inode);
             inode.awaitRemovals(caller);
             MountedFile file = reads.askAtOpen(caller, handle);
-            boolean isRenamed = !file.getUnlinked() && !isExpected.test(file.getKey()) && !inode.isNamed(file.getKey());
+            boolean isRenamed = !file.getUnlinked()
+                    && !isExpected.test(file.getKey())
+                    && !inode.isNamed(file.getKey())
+                    && (file.getOtherNames() == 0 || !namespace.keepsCachedName(caller, inode));
             if (!isRetry && (isRenamed || !probes.kernelHasSize(inode))) {
                 probes.probe(inode);
                 throw new Errno(Errno.ESTALE);
@@ -179,10 +266,10 @@ public final class VolumeFiles implements Closeable {
         if (inode.differsFromShown()) {
             inode.expireInKernel(mount.expireAttributes());
         }
-        return new Opened(inode, handle.number, inode.keepPages());
+        return new Opened(handle.number, inode.keepPages());
     }
 
-    /** Passes the bytes of a range to {@code reply}, in direct buffers; fewer at the end of the file. */
+    @Override
     public void read(
             Caller caller, long handle, long offset, int length, boolean direct, Consumer<List<ByteBuffer>> reply) {
         HandleTable.Handle open = usable(handle);
@@ -195,17 +282,17 @@ public final class VolumeFiles implements Closeable {
         });
     }
 
-    /** Whether an earlier daemon has spooled a write without noting that. */
+    @Override
     public boolean wasSpooled(long requestId) {
         return writeBack.wasSpooled(requestId);
     }
 
-    /** The first half of a write, which never waits. Pages of a mapping have no caller who could take an earlier error. */
+    @Override
     public void spool(Caller caller, long handle, long offset, ByteBuffer data, boolean append, boolean ofMapping) {
         writeBack.accept(caller, openFiles.get(handle), offset, data, append, !ofMapping);
     }
 
-    /** The second half of a write. It succeeds also if it is interrupted, because its bytes are accepted. */
+    @Override
     public void completeWrite(Caller caller, long number, boolean dropsPrivileges) {
         HandleTable.Handle handle = openFiles.get(number);
         try {
@@ -221,7 +308,7 @@ public final class VolumeFiles implements Closeable {
         }
     }
 
-    /** Must come before the error of a write that may have bypassed the page cache. */
+    @Override
     public void directWriteFailed(long number) {
         HandleTable.Handle handle = openFiles.find(number);
         if (handle != null) {
@@ -230,7 +317,7 @@ public final class VolumeFiles implements Closeable {
         }
     }
 
-    /** For fsync(2), before which the kernel has finished its writes and what it does after a failed one. */
+    @Override
     public void syncAll(Caller caller, long number) {
         HandleTable.Handle handle = openFiles.get(number);
         openFiles.setWriteFailed(handle, false);
@@ -238,6 +325,7 @@ public final class VolumeFiles implements Closeable {
         sync(caller, number);
     }
 
+    @Override
     public void sync(Caller caller, long number) {
         HandleTable.Handle handle = openFiles.get(number);
         try {
@@ -250,12 +338,13 @@ public final class VolumeFiles implements Closeable {
         openFiles.reportToSync(handle);
     }
 
-    /** Whether the last wait for the writes of a handle was interrupted. */
+    @Override
     public boolean isImpatient(long handle) {
         return openFiles.get(handle).impatient;
     }
 
-    /** For each close(2). If it is interrupted, bytes are still committed and locks freed, in the background. */
+    /** If it is interrupted, bytes are still committed and locks freed, in the background. */
+    @Override
     public void flush(Caller caller, long number, long lockOwner) {
         HandleTable.Handle handle = openFiles.get(number);
         locks.abandonProcess(handle.inode.id(), lockOwner);
@@ -268,7 +357,7 @@ public final class VolumeFiles implements Closeable {
         }
     }
 
-    /** For the end of a handle, which no program waits for. Never waits. */
+    @Override
     public void release(long number) {
         HandleTable.Handle handle = openFiles.find(number);
         if (handle != null) {
@@ -278,38 +367,49 @@ public final class VolumeFiles implements Closeable {
         }
     }
 
+    @Override
     public RangeLock testLock(Caller caller, long handle, RangeLock lock) {
         return locks.test(caller, usable(handle), lock);
     }
 
+    @Override
     public void setLock(Caller caller, long handle, RangeLock lock, boolean waits) {
         locks.set(caller, openFiles.get(handle), lock, waits);
     }
 
     /** Fails with EIO if the handle has lost its lease. */
-    public void checkUsable(long handle) {
-        openFiles.checkNotFenced(openFiles.get(handle));
+    private HandleTable.Handle usable(long number) {
+        HandleTable.Handle handle = openFiles.get(number);
+        openFiles.checkNotFenced(handle);
+        return handle;
     }
 
-    private HandleTable.Handle usable(long handle) {
-        checkUsable(handle);
-        return openFiles.get(handle);
+    @Override
+    public void syncDirectory(Caller caller) {
+        // Changes of a directory are durable when they return.
     }
 
+    @Override
+    public String problem() {
+        return "";
+    }
+
+    @Override
     public long unsentBytes() {
         return writeBack.unsentBytes();
     }
 
+    @Override
     public Duration unsentAge() {
         return writeBack.unsentAge();
     }
 
-    /** Returns how many accepted bytes this daemon has dropped. */
+    @Override
     public long lostBytes() {
         return writeBack.lostBytes();
     }
 
-    /** Waits until all accepted writes are committed or refused. */
+    @Override
     public void drain(Waiter waiter) {
         writeBack.drainAll(waiter);
     }

@@ -1,12 +1,9 @@
 package io.moorage.mount.fuse;
 
 import com.google.protobuf.ByteString;
-import io.moorage.mount.files.Inode;
+import io.moorage.mount.files.MountedTree;
 import io.moorage.mount.files.Stat;
-import io.moorage.mount.files.VolumeFiles;
 import io.moorage.mount.linux.Errno;
-import io.moorage.mount.remote.MountClock;
-import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.PosixChange;
 import io.moorage.protocol.v1.WriteCall;
 import java.nio.ByteBuffer;
@@ -32,16 +29,14 @@ final class AttributeCalls {
     private static final int XATTR_REPLACE = 2;
     private static final ByteString USER_NAMESPACE = ByteString.copyFromUtf8("user.");
 
-    private final MountClock clock;
-    private final VolumeFiles files;
+    private final MountedTree files;
 
-    AttributeCalls(MountClock clock, VolumeFiles files) {
-        this.clock = clock;
+    AttributeCalls(MountedTree files) {
         this.files = files;
     }
 
     /** fuse_setattr_in. An access time is not stored. */
-    Inode.Shown set(FuseRequest request, long file) {
+    MountedTree.Shown set(FuseRequest request, long file) {
         int valid = request.intAt(0);
         if ((valid & (MODE | UID | GID | SIZE | ATIME | MTIME)) == 0) {
             return files.stat(request, file, false);
@@ -61,15 +56,12 @@ final class AttributeCalls {
             fields.setGid(request.intAt(80));
         }
         if ((valid & MTIME_NOW) != 0) {
-            fields.setModified(FileModes.timestamp(clock.now()));
+            fields.setModified(files.now());
         } else if ((valid & MTIME) != 0) {
             fields.getModifiedBuilder().setSeconds(request.longAt(40)).setNanos(request.intAt(60));
         }
-        boolean dropsPrivileges = (valid & KILL_SUIDGID) != 0;
-        return files.showChanged(
-                call.hasTruncateTo() && (valid & HANDLE) != 0
-                        ? files.changes().truncate(request, request.longAt(8), call, dropsPrivileges)
-                        : files.changes().apply(request, call, dropsPrivileges));
+        long handle = (valid & HANDLE) != 0 ? request.longAt(8) : MountedTree.NO_HANDLE;
+        return files.change(request, handle, call, (valid & KILL_SUIDGID) != 0);
     }
 
     /** fuse_getxattr_in. Tools ask each file for ACLs and labels; that costs no call to the cluster. */
@@ -113,13 +105,13 @@ final class AttributeCalls {
                 .getSetAttributeBuilder()
                 .setName(userName(request, 8))
                 .setValue(request.bytesAt(request.after(8), request.intAt(0)));
-        files.changes().apply(request, call, false);
+        files.change(request, MountedTree.NO_HANDLE, call, false);
     }
 
     void removeExtended(FuseRequest request, long file) {
         WriteCall.Builder call = WriteCall.newBuilder().setFileId(file);
         call.getFieldsBuilder().setRemoveAttribute(userName(request, 0));
-        files.changes().apply(request, call, false);
+        files.change(request, MountedTree.NO_HANDLE, call, false);
     }
 
     private static String userName(FuseRequest request, int offset) {

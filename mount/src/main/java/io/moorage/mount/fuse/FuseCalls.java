@@ -2,13 +2,15 @@ package io.moorage.mount.fuse;
 
 import io.moorage.mount.files.Listings;
 import io.moorage.mount.files.MountContext;
+import io.moorage.mount.files.MountedTree;
 import io.moorage.mount.files.Stat;
-import io.moorage.mount.files.VolumeFiles;
 import io.moorage.mount.linux.Errno;
-import io.moorage.mount.linux.KernelMounts;
 import io.moorage.mount.state.MountCounters.Value;
+import io.moorage.protocol.v1.CopyCall;
 import io.moorage.protocol.v1.CreateCall;
 import io.moorage.protocol.v1.DescribeCall;
+import io.moorage.protocol.v1.ExchangeCall;
+import io.moorage.protocol.v1.LinkCall;
 import io.moorage.protocol.v1.MountInfo;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MoveCall;
@@ -24,33 +26,8 @@ final class FuseCalls {
     /** The header and a fuse_write_in. */
     static final int WRITE_DATA_OFFSET = FuseRequest.HEADER_BYTES + 40;
 
-    private static final int MAJOR = 7;
-    private static final int MINOR = 38;
-    /** Linux 4.9. */
-    private static final int MIN_MINOR = 26;
     /** From Linux 6.6 on, a write that bypasses the page cache drops the pages that it outdates. */
     private static final int COHERENT_DIRECT_IO_MINOR = 39;
-
-    /** Flags of INIT. There is no WRITEBACK_CACHE: with it, the kernel ignores the sizes and times that other mounts cause. */
-    private static final int ASYNC_READ = 1;
-
-    private static final int POSIX_LOCKS = 1 << 1;
-    private static final int BIG_WRITES = 1 << 5;
-    private static final int FLOCK_LOCKS = 1 << 10;
-    private static final int AUTO_INVAL_DATA = 1 << 12;
-    private static final int DO_READDIRPLUS = 1 << 13;
-    private static final int ASYNC_DIO = 1 << 15;
-    private static final int PARALLEL_DIROPS = 1 << 18;
-    private static final int MAX_PAGES = 1 << 22;
-    private static final int CACHE_SYMLINKS = 1 << 23;
-    private static final int HANDLE_KILLPRIV_V2 = 1 << 28;
-    /** The flags have a second word. */
-    private static final int INIT_EXT = 1 << 30;
-    /** In that word: the mount may be bound into a user namespace, from Linux 6.12 on. Only creations have a user and a group then. */
-    private static final int ALLOW_IDMAP = 1 << 8;
-
-    /** Requests that no program waits for directly. They cannot be interrupted, so they must not take all workers. */
-    private static final short MAX_BACKGROUND = 32;
 
     private static final int O_ACCMODE = 3;
     private static final int O_WRONLY = 1;
@@ -66,9 +43,14 @@ final class FuseCalls {
     private static final int WRITE_KILL_SUIDGID = 4;
     private static final int GETATTR_FH = 1;
     private static final int RENAME_NOREPLACE = 1;
+    private static final int RENAME_EXCHANGE = 2;
+    private static final int SEEK_HOLE = 4;
     private static final int LK_FLOCK = 1;
     private static final int FALLOC_KEEP_SIZE = 1;
     private static final int FALLOC_PUNCH_HOLE = 2;
+
+    /** The reply has the length in 32 bits. */
+    private static final int MAX_COPY_BYTES = 1 << 30;
 
     /** By their values in struct flock: F_RDLCK, F_WRLCK, F_UNLCK. */
     private static final List<RangeLock.Mode> LOCK_TYPES =
@@ -78,15 +60,15 @@ final class FuseCalls {
     private static final long UNKNOWN_INODE = 0xffffffffL;
 
     private final MountContext mount;
-    private final VolumeFiles files;
+    private final MountedTree files;
     private final FuseReplies replies;
     private final AttributeCalls attributes;
 
-    FuseCalls(MountContext mount, VolumeFiles files) {
+    FuseCalls(MountContext mount, MountedTree files) {
         this.mount = mount;
         this.files = files;
         this.replies = new FuseReplies(mount);
-        this.attributes = new AttributeCalls(mount.clock(), files);
+        this.attributes = new AttributeCalls(files);
     }
 
     /** Does the part of a request that never waits, in the order of arrival. The message has the bytes of a write. */
@@ -125,8 +107,8 @@ final class FuseCalls {
 
     private ByteBuffer dispatch(FuseRequest request, long file) throws IOException {
         return switch (request.opcode()) {
-            case Opcode.INIT -> initialize(request);
-            case Opcode.LOOKUP -> replies.entry(files.lookup(request, file, request.nameAt(0)));
+            case Opcode.INIT -> Handshake.answer(request, mount, files);
+            case Opcode.LOOKUP -> lookup(request, file);
             case Opcode.GETATTR -> replies.attributes(files.stat(request, file, (request.intAt(0) & GETATTR_FH) != 0));
             case Opcode.SETATTR -> replies.attributes(attributes.set(request, file));
             case Opcode.READLINK -> files.readLink(request, file).asReadOnlyByteBuffer();
@@ -137,7 +119,12 @@ final class FuseCalls {
                                 .setLinkTarget(request.textAt(request.after(0))));
             case Opcode.MKNOD -> make(request, creation(request, 16, request.intAt(0)));
             case Opcode.MKDIR -> make(request, creation(request, 8, Stat.DIRECTORY | request.intAt(0)));
-            case Opcode.CREATE -> create(request);
+            case Opcode.CREATE -> create(request, creation(request, 16, request.intAt(4)));
+            case Opcode.TMPFILE ->
+                create(request, creation(request, 16, request.intAt(4)).clearName());
+            case Opcode.LINK -> link(request, file);
+            case Opcode.LSEEK -> seek(request);
+            case Opcode.COPY_FILE_RANGE -> copy(request);
             case Opcode.OPEN -> open(request, file);
             case Opcode.WRITE -> completeWrite(request);
             case Opcode.GETXATTR -> attributes.getExtended(request, file);
@@ -164,8 +151,8 @@ final class FuseCalls {
                         request.intAt(16),
                         (request.intAt(32) & O_DIRECT) != 0,
                         request::reply);
-            case Opcode.UNLINK -> files.namespace().remove(request, file, request.nameAt(0), false);
-            case Opcode.RMDIR -> files.namespace().remove(request, file, request.nameAt(0), true);
+            case Opcode.UNLINK -> files.remove(request, file, request.nameAt(0), false);
+            case Opcode.RMDIR -> files.remove(request, file, request.nameAt(0), true);
             case Opcode.RENAME -> rename(request, file, 8, 0);
             case Opcode.RENAME2 -> rename(request, file, 16, request.intAt(8));
             case Opcode.FLUSH -> flush(request);
@@ -174,41 +161,13 @@ final class FuseCalls {
             case Opcode.REMOVEXATTR -> attributes.removeExtended(request, file);
             case Opcode.SETLK -> files.setLock(request, request.longAt(0), lockOf(request), false);
             case Opcode.SETLKW -> files.setLock(request, request.longAt(0), lockOf(request), true);
-            case Opcode.FALLOCATE -> allocate(request, file);
+            case Opcode.FALLOCATE -> allocate(request);
             case Opcode.RELEASEDIR -> files.listings().forget(request.longAt(0));
-            // Changes of a directory are durable when they return.
-            case Opcode.RELEASE, Opcode.FSYNCDIR, Opcode.DESTROY -> {}
-            case Opcode.LINK -> throw new Errno(Errno.EPERM);
+            case Opcode.FSYNCDIR -> files.syncDirectory(request);
+            case Opcode.RELEASE, Opcode.DESTROY -> {}
             case Opcode.IOCTL -> throw new Errno(Errno.ENOTTY);
             default -> throw new Errno(Errno.ENOSYS);
         }
-    }
-
-    /** fuse_init_in */
-    private ByteBuffer initialize(FuseRequest request) {
-        if (request.intAt(0) != MAJOR || request.intAt(4) < MIN_MINOR) {
-            mount.warnings().accept("this kernel's FUSE is too old; mounts need Linux 4.9 or newer");
-            throw new Errno(Errno.EPROTO);
-        }
-        int wanted = ASYNC_READ
-                | BIG_WRITES
-                | AUTO_INVAL_DATA
-                | DO_READDIRPLUS
-                | ASYNC_DIO
-                | PARALLEL_DIROPS
-                | MAX_PAGES
-                | CACHE_SYMLINKS
-                | HANDLE_KILLPRIV_V2
-                | INIT_EXT
-                | (mount.hasClusterLocks() ? POSIX_LOCKS | FLOCK_LOCKS : 0);
-        mount.counters().set(Value.KERNEL_MINOR, request.intAt(4));
-        ByteBuffer out = FuseReplies.allocate(64);
-        out.putInt(MAJOR).putInt(MINOR).putInt(request.intAt(8)).putInt(wanted & request.intAt(12));
-        out.putShort(MAX_BACKGROUND).putShort(MAX_BACKGROUND);
-        out.putInt(KernelMounts.MAX_TRANSFER_BYTES).putInt(1);
-        out.putShort((short) (KernelMounts.MAX_TRANSFER_BYTES / 4096)).putShort((short) 0);
-        return out.putInt((request.intAt(12) & INIT_EXT) == 0 ? 0 : ALLOW_IDMAP & request.intAt(16))
-                .clear();
     }
 
     private MountInfo describe(FuseRequest request) {
@@ -217,8 +176,46 @@ final class FuseCalls {
                 .getInfo();
     }
 
+    /** On a shared mount, another one may create the name at any time. */
+    private ByteBuffer lookup(FuseRequest request, long directory) {
+        try {
+            return replies.entry(files.lookup(request, directory, request.nameAt(0)));
+        } catch (Errno e) {
+            if (e.number() == Errno.ENOENT && mount.settings().isExclusive()) {
+                return replies.absence();
+            }
+            throw e;
+        }
+    }
+
+    /** fuse_link_in */
+    private ByteBuffer link(FuseRequest request, long directory) {
+        return replies.entry(files.link(
+                request,
+                LinkCall.newBuilder()
+                        .setFileId(replies.fileId(request.longAt(0)))
+                        .setDirectoryId(directory)
+                        .setName(request.nameAt(8))));
+    }
+
+    /** fuse_lseek_in. The kernel answers the other values of whence itself. */
+    private ByteBuffer seek(FuseRequest request) {
+        long found = files.seek(request, request.longAt(0), request.longAt(8), request.intAt(16) == SEEK_HOLE);
+        return FuseReplies.allocate(8).putLong(0, found);
+    }
+
+    /** fuse_copy_file_range_in */
+    private ByteBuffer copy(FuseRequest request) {
+        CopyCall.Builder call = CopyCall.newBuilder()
+                .setFromOffset(request.longAt(8))
+                .setToOffset(request.longAt(32))
+                .setLength(Math.min(request.longAt(40), MAX_COPY_BYTES));
+        return FuseReplies.allocate(8)
+                .putInt(0, (int) files.copy(request, request.longAt(0), request.longAt(24), call));
+    }
+
     private ByteBuffer make(FuseRequest request, CreateCall.Builder call) {
-        return replies.entry(files.show(files.namespace().create(request, call), false));
+        return replies.entry(files.make(request, call));
     }
 
     private CreateCall.Builder creation(FuseRequest request, int nameOffset, int mode) {
@@ -235,17 +232,17 @@ final class FuseCalls {
     }
 
     /** fuse_create_in */
-    private ByteBuffer create(FuseRequest request) {
+    private ByteBuffer create(FuseRequest request, CreateCall.Builder call) {
         int flags = request.intAt(0);
-        VolumeFiles.Opened opened;
+        MountedTree.Created created;
         try {
-            opened = files.create(request, creation(request, 16, request.intAt(4)), accessOf(flags));
+            created = files.create(request, call, accessOf(flags));
         } catch (Errno e) {
             // Another mount was quicker. ESTALE makes the kernel open that file instead, and check its permissions.
             throw e.number() == Errno.EEXIST && (flags & O_EXCL) == 0 ? new Errno(Errno.ESTALE) : e;
         }
         ByteBuffer out = FuseReplies.allocate(FuseReplies.ENTRY_BYTES + 16);
-        return putOpened(replies.putEntry(out, files.show(opened.inode(), false)), opened, flags);
+        return putOpened(replies.putEntry(out, created.file()), created.opened(), flags);
     }
 
     /** fuse_open_in. For O_TRUNC the kernel sends SETATTR afterwards, when the name is known to be current. */
@@ -254,14 +251,18 @@ final class FuseCalls {
         return putOpened(FuseReplies.allocate(16), files.open(request, file, accessOf(flags)), flags);
     }
 
-    private static VolumeFiles.Access accessOf(int flags) {
-        return new VolumeFiles.Access((flags & O_ACCMODE) != 0, (flags & O_DIRECT) != 0);
+    private static MountedTree.Access accessOf(int flags) {
+        return new MountedTree.Access((flags & O_ACCMODE) != 0, (flags & O_DIRECT) != 0);
     }
 
-    /** A file that is only written bypasses the page cache. That saves a copy, and the kernel does not split its appends at pages. */
-    private ByteBuffer putOpened(ByteBuffer out, VolumeFiles.Opened opened, int flags) {
-        boolean direct =
-                (flags & O_ACCMODE) == O_WRONLY && mount.counters().get(Value.KERNEL_MINOR) >= COHERENT_DIRECT_IO_MINOR;
+    /**
+     * On a shared mount, a file that is only written bypasses the page cache. That saves a copy, and the kernel does not split its appends
+     * at pages. An exclusive mount keeps the pages, which stay valid for later readers.
+     */
+    private ByteBuffer putOpened(ByteBuffer out, MountedTree.Opened opened, int flags) {
+        boolean direct = (flags & O_ACCMODE) == O_WRONLY
+                && !mount.settings().isExclusive()
+                && mount.counters().get(Value.KERNEL_MINOR) >= COHERENT_DIRECT_IO_MINOR;
         int openFlags = (direct ? FOPEN_DIRECT_IO : 0) | (opened.keepsPages() ? FOPEN_KEEP_CACHE : 0);
         return out.putLong(opened.handle()).putInt(openFlags).clear();
     }
@@ -285,25 +286,36 @@ final class FuseCalls {
 
     /** fuse_rename_in, fuse_rename2_in */
     private void rename(FuseRequest request, long directory, int nameOffset, int flags) {
-        if ((flags & ~RENAME_NOREPLACE) != 0) {
-            throw new Errno(Errno.EINVAL);
-        }
-        files.namespace()
-                .move(
+        String from = request.nameAt(nameOffset);
+        long toDirectory = replies.fileId(request.longAt(0));
+        String to = request.nameAt(request.after(nameOffset));
+        switch (flags) {
+            case 0, RENAME_NOREPLACE ->
+                files.move(
                         request,
                         MoveCall.newBuilder()
                                 .setFromDirectoryId(directory)
-                                .setFromName(request.nameAt(nameOffset))
-                                .setToDirectoryId(replies.fileId(request.longAt(0)))
-                                .setToName(request.nameAt(request.after(nameOffset)))
+                                .setFromName(from)
+                                .setToDirectoryId(toDirectory)
+                                .setToName(to)
                                 .setNoReplace(flags != 0));
+            case RENAME_EXCHANGE ->
+                files.exchange(
+                        request,
+                        ExchangeCall.newBuilder()
+                                .setFirstDirectoryId(directory)
+                                .setFirstName(from)
+                                .setSecondDirectoryId(toDirectory)
+                                .setSecondName(to));
+            default -> throw new Errno(Errno.EINVAL);
+        }
     }
 
     /** fuse_read_in */
     private ByteBuffer readDirectory(FuseRequest request, long directory) throws IOException {
         long handle = request.longAt(0);
         long offset = request.longAt(8);
-        FuseReplies.Directory out = replies.new Directory(request.intAt(16), files);
+        FuseReplies.Directory out = replies.new Directory(request.intAt(16));
         if (offset == 0) {
             files.listings().forget(handle);
             out.add(new byte[] {'.'}, directory, Stat.DIRECTORY, null, 1);
@@ -336,13 +348,13 @@ final class FuseCalls {
     }
 
     /** fuse_fallocate_in. No space is reserved, as on other copy-on-write file systems. */
-    private void allocate(FuseRequest request, long file) {
-        files.checkUsable(request.longAt(0));
+    private void allocate(FuseRequest request) {
+        long handle = request.longAt(0);
         long offset = request.longAt(8);
         long length = request.longAt(16);
         switch (request.intAt(24)) {
-            case 0 -> files.changes().grow(request, file, offset + length);
-            case FALLOC_KEEP_SIZE | FALLOC_PUNCH_HOLE -> files.changes().punchHole(request, file, offset, length);
+            case 0 -> files.grow(request, handle, offset + length);
+            case FALLOC_KEEP_SIZE | FALLOC_PUNCH_HOLE -> files.punchHole(request, handle, offset, length);
             default -> throw new Errno(Errno.EOPNOTSUPP);
         }
     }

@@ -1,10 +1,10 @@
 package io.moorage.mount.fuse;
 
-import io.moorage.mount.files.Inode;
+import io.moorage.mount.exclusive.ExclusiveFiles;
 import io.moorage.mount.files.Listings;
 import io.moorage.mount.files.MountContext;
+import io.moorage.mount.files.MountedTree;
 import io.moorage.mount.files.Stat;
-import io.moorage.mount.files.VolumeFiles;
 import io.moorage.protocol.v1.MountInfo;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -28,10 +28,13 @@ final class FuseReplies {
 
     private final long rootId;
     private final long cacheSeconds;
+    private final boolean isImmutable;
 
     FuseReplies(MountContext mount) {
         rootId = mount.facts().rootId();
-        cacheSeconds = mount.isImmutable() ? 3600 : 1;
+        cacheSeconds =
+                mount.isImmutable() ? 3600 : mount.settings().isExclusive() ? ExclusiveFiles.KERNEL_CACHE_SECONDS : 1;
+        isImmutable = mount.isImmutable();
     }
 
     static long nodeOf(long fileId, long rootId) {
@@ -48,18 +51,25 @@ final class FuseReplies {
     }
 
     /** Returns a fuse_entry_out. */
-    ByteBuffer entry(Inode.Shown shown) {
+    ByteBuffer entry(MountedTree.Shown shown) {
         return putEntry(allocate(ENTRY_BYTES), shown).flip();
     }
 
-    ByteBuffer putEntry(ByteBuffer to, Inode.Shown shown) {
+    /** Returns a fuse_entry_out by which the kernel remembers that a name does not exist. */
+    ByteBuffer absence() {
+        return allocate(ENTRY_BYTES).putLong(16, cacheSeconds);
+    }
+
+    ByteBuffer putEntry(ByteBuffer to, MountedTree.Shown shown) {
         to.putLong(nodeOf(shown.stat().id(), rootId)).putLong(0);
-        to.putLong(cacheSeconds).putLong(shown.cacheable() ? cacheSeconds : 0).putLong(0);
+        to.putLong(shown.nameCacheable() || isImmutable ? cacheSeconds : 0)
+                .putLong(shown.cacheable() ? cacheSeconds : 0)
+                .putLong(0);
         return putAttributes(to, shown.stat());
     }
 
     /** Returns a fuse_attr_out. */
-    ByteBuffer attributes(Inode.Shown shown) {
+    ByteBuffer attributes(MountedTree.Shown shown) {
         return putAttributes(
                         allocate(104)
                                 .putLong(shown.cacheable() ? cacheSeconds : 0)
@@ -74,7 +84,7 @@ final class FuseReplies {
         to.putLong(stat.modifiedSeconds()).putLong(stat.modifiedSeconds()).putLong(stat.changedSeconds());
         to.putInt(stat.modifiedNanos()).putInt(stat.modifiedNanos()).putInt(stat.changedNanos());
         to.putInt(stat.mode())
-                .putInt(stat.unlinked() ? 0 : 1)
+                .putInt(stat.unlinked() ? 0 : 1 + stat.otherNames())
                 .putInt(stat.uid())
                 .putInt(stat.gid());
         return to.putInt(0).putInt(PREFERRED_IO_BYTES).putInt(0);
@@ -95,11 +105,9 @@ final class FuseReplies {
         private static final int DIRENT_BYTES = 24;
 
         private final ByteBuffer out;
-        private final VolumeFiles files;
 
-        Directory(int maxBytes, VolumeFiles files) {
+        Directory(int maxBytes) {
             this.out = allocate(Math.min(maxBytes, 64 * 1024));
-            this.files = files;
         }
 
         @Override
@@ -108,15 +116,15 @@ final class FuseReplies {
         }
 
         @Override
-        public void add(byte[] name, Stat listed, @Nullable Inode inode, long nextOffset) {
-            add(name, listed.id(), listed.type(), inode, nextOffset);
+        public void add(byte[] name, Stat listed, MountedTree.@Nullable Shown present, long nextOffset) {
+            add(name, listed.id(), listed.type(), present, nextOffset);
         }
 
-        /** Without an inode the node id is 0, and the kernel looks the name up when it needs to. */
-        void add(byte[] name, long fileId, int type, @Nullable Inode inode, long nextOffset) {
+        /** Without attributes the node id is 0, and the kernel looks the name up when it needs to. */
+        void add(byte[] name, long fileId, int type, MountedTree.@Nullable Shown present, long nextOffset) {
             int start = out.position();
-            if (inode != null) {
-                putEntry(out, files.show(inode, false));
+            if (present != null) {
+                putEntry(out, present);
             }
             out.position(start + ENTRY_BYTES);
             out.putLong(fileId)

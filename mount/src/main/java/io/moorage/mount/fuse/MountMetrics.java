@@ -9,7 +9,7 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.search.Search;
 import io.moorage.mount.files.MountContext;
-import io.moorage.mount.files.VolumeFiles;
+import io.moorage.mount.files.MountedTree;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountLease;
 import java.time.Duration;
@@ -35,7 +35,7 @@ final class MountMetrics {
     private final Counter slowCalls;
 
     /** Another mount at the same path, such as a detached one that still has open files, loses its metrics to this one. */
-    MountMetrics(MeterRegistry registry, MountContext mount, VolumeFiles files, DoubleSupplier oldestCallSeconds) {
+    MountMetrics(MeterRegistry registry, MountContext mount, MountedTree files, DoubleSupplier oldestCallSeconds) {
         this.registry = registry;
         this.tags = Tags.of(
                 "volume",
@@ -48,7 +48,7 @@ final class MountMetrics {
         gauge("unsent.bytes", files::unsentBytes);
         gauge("unsent.age.seconds", () -> files.unsentAge().toMillis() / 1000.0);
         gauge("lease.remaining.seconds", mount.lease()::remainingSeconds);
-        FunctionCounter.builder("moorage.mount.lost.bytes", files, VolumeFiles::lostBytes)
+        FunctionCounter.builder("moorage.mount.lost.bytes", files, MountedTree::lostBytes)
                 .tags(tags)
                 .register(registry);
         FunctionCounter.builder("moorage.mount.lease.losses", mount.lease(), MountLease::losses)

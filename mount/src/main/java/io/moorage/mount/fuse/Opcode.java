@@ -47,6 +47,9 @@ final class Opcode {
     static final int FALLOCATE = 43;
     static final int READDIRPLUS = 44;
     static final int RENAME2 = 45;
+    static final int LSEEK = 46;
+    static final int COPY_FILE_RANGE = 47;
+    static final int TMPFILE = 51;
 
     private static final Map<Integer, String> NAMES =
             Map.copyOf(Maps.transformValues(ConstantNames.of(Opcode.class), name -> name.toLowerCase(Locale.ROOT)));

@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.moorage.mount.budget.BufferPool;
 import io.moorage.mount.budget.WorkerShare;
 import io.moorage.mount.files.MountContext;
-import io.moorage.mount.files.VolumeFiles;
+import io.moorage.mount.files.MountedTree;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.linux.FuseConnection;
 import io.moorage.mount.state.MountCounters.Value;
@@ -63,7 +63,7 @@ final class RequestLoop {
 
     /** The last argument runs when the file system is gone, and may block. */
     RequestLoop(
-            MountContext mount, FuseConnection device, VolumeFiles files, MeterRegistry registry, Runnable onDisconnect)
+            MountContext mount, FuseConnection device, MountedTree files, MeterRegistry registry, Runnable onDisconnect)
             throws IOException {
         this.mount = mount;
         this.device = device;

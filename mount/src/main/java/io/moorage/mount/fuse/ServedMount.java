@@ -6,8 +6,10 @@ import io.moorage.mount.control.ControlMessage;
 import io.moorage.mount.control.MountFacts;
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.control.MountStatus;
+import io.moorage.mount.exclusive.ExclusiveFiles;
 import io.moorage.mount.files.MetadataCache;
 import io.moorage.mount.files.MountContext;
+import io.moorage.mount.files.MountedTree;
 import io.moorage.mount.files.VolumeFiles;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.linux.FuseConnection;
@@ -42,7 +44,7 @@ public final class ServedMount {
     private final FuseConnection device;
     private final Transport transport;
     private final MountContext mount;
-    private final VolumeFiles files;
+    private final MountedTree files;
     private final RequestLoop requests;
     private final Runnable onEnd;
     private volatile MountSettings settings;
@@ -85,7 +87,7 @@ public final class ServedMount {
                 Waiter.until(clock, () -> ended),
                 fileId -> device.expireAttributes(FuseReplies.nodeOf(fileId, facts.rootId())),
                 warnings);
-        files = new VolumeFiles(mount, shared.cache());
+        files = settings.isExclusive() ? new ExclusiveFiles(mount) : new VolumeFiles(mount, shared.cache());
         requests = new RequestLoop(mount, device, files, shared.metrics(), this::finish);
     }
 
@@ -104,13 +106,26 @@ public final class ServedMount {
         return message.with(settings).with(mount.facts()).with(device.descriptor());
     }
 
+    /** Fails with an {@link Errno} if the cluster has refused an exclusive mount. */
     public MountStatus status() {
-        boolean served = requests.isReading() && mount.counters().get(Value.KERNEL_MINOR) != 0;
+        if (files instanceof ExclusiveFiles exclusive) {
+            exclusive.checkNotRefused();
+        }
+        boolean served = requests.isReading()
+                && mount.counters().get(Value.KERNEL_MINOR) != 0
+                && (!settings.isExclusive() || mount.lease().current() != 0);
+        String problem = files.problem().isEmpty() ? mount.client().problem() : files.problem();
         return new MountStatus(
                 served,
-                served ? mount.client().problem() : "the kernel is not connected to the daemon",
+                served || !problem.isEmpty() ? problem : "the kernel is not connected to the daemon",
+                !files.problem().isEmpty(),
                 files.unsentBytes(),
                 mount.facts().readOnlyReason());
+    }
+
+    /** Returns what has become of the changes that an exclusive mount could not commit; empty if there are none. */
+    public String loss() {
+        return files.lostBytes() > 0 ? files.problem() : "";
     }
 
     /** Must be called a few times a second. Never waits for the cluster. */

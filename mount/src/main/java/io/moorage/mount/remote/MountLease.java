@@ -5,10 +5,10 @@ import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.state.MountCounters;
 import io.moorage.mount.state.MountCounters.Value;
 import io.moorage.protocol.v1.CloseSessionCall;
+import io.moorage.protocol.v1.LogProgress;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
-import io.moorage.protocol.v1.OpenSessionCall;
 import io.moorage.protocol.v1.RenewSessionCall;
 import java.time.Duration;
 import java.util.Map;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * The session of a mount, and the changes that are sent under it. Thread-safe.
  *
  * <p>The first change opens it. It ends in the cluster 90 s after its last renewal, which frees its locks and its unlinked files. Changes
- * under it then fail with EIO, and later ones open a new session.
+ * under it then fail with EIO, and later ones open a new session. An exclusive mount has one session for its whole life.
  */
 @NullMarked
 public final class MountLease {
@@ -40,6 +40,7 @@ public final class MountLease {
     private final MountCounters counters;
     private final Consumer<String> warnings;
     private Runnable onLoss = () -> {};
+    private volatile Consumer<LogProgress> onProgress = progress -> {};
     private boolean opening;
     private boolean renewing;
     private long renewedAt;
@@ -80,8 +81,24 @@ public final class MountLease {
         return losses;
     }
 
+    /** Sets what gets the progress that the cluster reports when an exclusive session is renewed. */
+    public void onProgress(Consumer<LogProgress> listener) {
+        onProgress = listener;
+    }
+
     /** Returns the session, after opening one if there is none. */
     public long open(Waiter waiter) {
+        return open(waiter, request -> request.getOpenSessionBuilder().setTtlMs(TTL_MS));
+    }
+
+    /** As {@link #open(Waiter)}, for an exclusive mount. Fails with EBUSY. */
+    public long openExclusive(Waiter waiter, String holderName) {
+        return open(
+                waiter,
+                request -> request.getOpenExclusiveBuilder().setTtlMs(TTL_MS).setHolderName(holderName));
+    }
+
+    private long open(Waiter waiter, Consumer<MountRequest.Builder> call) {
         synchronized (this) {
             waiter.waitsFor("the mount's lease");
             waiter.await(this, () -> !opening);
@@ -92,9 +109,8 @@ public final class MountLease {
         }
         ChangeId id = ids.take();
         try {
-            MountRequest.Builder request = MountRequest.newBuilder()
-                    .setRequest(ids.toIntroduction(id))
-                    .setOpenSession(OpenSessionCall.newBuilder().setTtlMs(TTL_MS));
+            MountRequest.Builder request = MountRequest.newBuilder().setRequest(ids.toIntroduction(id));
+            call.accept(request);
             long askedAt = clock.nanos();
             long session = client.call(waiter, request).getInfo().getSession();
             confirmedAt = askedAt;
@@ -151,7 +167,8 @@ public final class MountLease {
         }
     }
 
-    private MountResponse send(
+    /** Sends a call that needs no idempotency key. */
+    public MountResponse send(
             Waiter waiter, long session, MountRequest.Builder request, MountClient.@Nullable Payload payload) {
         MountResponse response = client.exchange(waiter, request.setSession(session), payload, (answer, body) -> {});
         if (response.getError() == MountError.MOUNT_ERROR_SESSION_LOST) {
@@ -165,9 +182,12 @@ public final class MountLease {
             onLoss.run();
             losses++;
             counters.set(Value.SESSION, 0);
-            warnings.accept("the mount has lost its lease, and with it its locks and unsent writes; "
-                    + "programs that had any get I/O errors, and must open their files again");
         }
+    }
+
+    /** Stops using the session, which then expires. */
+    public void abandon() {
+        lose(current());
     }
 
     /** Starts a renewal if one is due. */
@@ -186,8 +206,11 @@ public final class MountLease {
     private void renew(Waiter waiter, long session) {
         try {
             long askedAt = clock.nanos();
-            send(waiter, session, renewal(), null);
+            MountResponse response = send(waiter, session, renewal(), null);
             confirmedAt = askedAt;
+            if (response.hasProgress()) {
+                onProgress.accept(response.getProgress());
+            }
         } catch (Errno e) {
             // The client has reported the reason, and the next tick tries again.
         } finally {

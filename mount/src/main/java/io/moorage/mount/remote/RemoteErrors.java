@@ -11,12 +11,13 @@ import java.io.IOException;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.jspecify.annotations.NullMarked;
 
 /** Turns the refusals of an API server into errno values. */
 @NullMarked
-final class RemoteErrors {
+public final class RemoteErrors {
     private static final int MAX_PROBLEM_BYTES = 16 * 1024;
 
     /** An errno does not tell a user enough about these. */
@@ -31,7 +32,7 @@ final class RemoteErrors {
     private RemoteErrors() {}
 
     /** Returns a response, or throws its error. */
-    static MountResponse check(MountResponse response, Consumer<String> warnings) {
+    public static MountResponse check(MountResponse response, Consumer<String> warnings) {
         int errno = errnoOf(response.getError());
         if (errno == 0) {
             return response;
@@ -40,6 +41,15 @@ final class RemoteErrors {
             warnings.accept(response.getMessage());
         }
         throw new Errno(errno, response.getMessage());
+    }
+
+    /** Makes a call that a former release or store format refuses with EINVAL, and gives the errno by which programs know to do without it. */
+    public static MountResponse unlessUnknown(int errno, Supplier<MountResponse> call) {
+        try {
+            return call.get();
+        } catch (Errno e) {
+            throw e.number() == Errno.EINVAL ? new Errno(errno, e.reason()) : e;
+        }
     }
 
     private static int errnoOf(MountError error) {
@@ -62,6 +72,10 @@ final class RemoteErrors {
             case MOUNT_ERROR_WOULD_BLOCK -> Errno.EAGAIN;
             case MOUNT_ERROR_NO_ATTRIBUTE -> Errno.ENODATA;
             case MOUNT_ERROR_TOO_MANY_LOCKS -> Errno.ENOLCK;
+            case MOUNT_ERROR_BUSY -> Errno.EBUSY;
+            case MOUNT_ERROR_TOO_MANY_LINKS -> Errno.EMLINK;
+            case MOUNT_ERROR_NOT_SHAREABLE -> Errno.EOPNOTSUPP;
+            case MOUNT_ERROR_PAST_END -> Errno.ENXIO;
             default -> Errno.EIO;
         };
     }

@@ -23,7 +23,11 @@ public final class MountCounters {
         /** The kernel's id of the request that was read last. */
         LAST_REQUEST,
         /** Not 0 while the kernel may be repeating a call after ESTALE. It has a bit for each file that was looked up since, and not yet opened. */
-        RETRIED_FILES
+        RETRIED_FILES,
+        /** The number of the last record in the log of an exclusive mount. */
+        LAST_RECORD,
+        /** The last of those that the cluster is known to have. */
+        COMMITTED_RECORD
     }
 
     private final ByteBuffer bytes;

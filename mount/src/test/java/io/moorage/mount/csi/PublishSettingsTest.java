@@ -111,6 +111,6 @@ class PublishSettingsTest {
                         "restEndpoint",
                         "https://main-api.storage.svc:8000"));
         change.accept(request);
-        return PublishSettings.read(request.build(), Path.of("mounts"));
+        return PublishSettings.read(request.build(), Path.of("mounts"), "m1");
     }
 }

@@ -25,10 +25,10 @@ class InodeTest {
 
     private void observe(long version) {
         long now = System.nanoTime();
-        inode.observe(new Stat(7, version, 3, 3, Stat.REGULAR, 0, 0, 5, NANOS, 5, 0, false, false), now, now);
+        inode.observe(new Stat(7, version, 3, 3, Stat.REGULAR, 0, 0, 5, NANOS, 5, 0, false, 0, false), now, now);
     }
 
-    private Inode.Shown read() {
+    private MountedTree.Shown read() {
         return inode.show(UnaryOperator.identity(), true);
     }
 
@@ -47,7 +47,7 @@ class InodeTest {
     @Test
     void aReplyThatAnExpiryMayHaveOvertakenIsRepeated() {
         observe(2);
-        Inode.Shown overtaken = read();
+        MountedTree.Shown overtaken = read();
         inode.expireInKernel(expired::add);
         assertThat(read()).isEqualTo(overtaken);
         assertThat(inode.keepPages()).isFalse();

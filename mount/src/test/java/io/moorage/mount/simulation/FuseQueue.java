@@ -93,6 +93,11 @@ abstract class FuseQueue implements FuseConnection {
         }
     }
 
+    /** Before Linux 6.9, a write fails if its daemon dies before it has stored the bytes. */
+    boolean wouldLoseWrite() {
+        return !canResend && processing.values().stream().anyMatch(request -> request.bytes.getInt(4) == 16);
+    }
+
     boolean isInCall() {
         return calls > 0;
     }

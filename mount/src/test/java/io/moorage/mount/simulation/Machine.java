@@ -15,6 +15,7 @@ import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.Transport;
 import io.moorage.mount.simulation.MountSimulation.Fault;
 import io.moorage.protocol.TreePaths;
+import io.moorage.protocol.v1.Failure;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
@@ -31,6 +32,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -50,13 +52,20 @@ final class Machine implements MountClock, Executor, Transport {
     /** @param submitter the daemon's class that has started it */
     private record Task(String submitter, Runnable work) {}
 
-    private static final Set<String> NEEDED_BY_WAITERS = Set.of("WriteBack", "HandleReads");
+    private static final Set<String> NEEDED_BY_WAITERS =
+            Set.of("WriteBack", "HandleReads", "LogSender", "ExclusiveReads");
     private static final Set<String> NEVER_WAITING = Set.of("FeedFollower", "MountLease");
     private static final int MAX_WAITS = 100_000;
 
-    final KernelModel kernel;
+    /** The directory of an exclusive mount. */
+    static final String HELD = "held/";
+
+    KernelModel kernel;
     final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
     final List<String> warnings = new ArrayList<>();
+
+    /** Runs while the answer to a request is on its way. */
+    Consumer<MountRequest> onAnswer = request -> {};
 
     /** Counts the leases that the machine has been too slow for. */
     int lostLeases;
@@ -64,9 +73,14 @@ final class Machine implements MountClock, Executor, Transport {
     private final MountSimulation world;
     private final Random random;
     private final int number;
-    private final Path directory;
+    private final Path stateDirectory;
     private final List<Task> tasks = new ArrayList<>();
     private ServedMount mount;
+    private int incarnation;
+
+    /** How many exclusive mounts the daemon believes it has, which shrinks the cache and the log; 0 if its mount is shared. */
+    private int exclusiveMounts;
+
     private int depth;
     private int waits;
 
@@ -74,21 +88,47 @@ final class Machine implements MountClock, Executor, Transport {
         this.world = world;
         this.random = world.random;
         this.number = number;
-        this.directory = directory;
+        this.stateDirectory = directory;
+        mount(0);
+    }
+
+    /** Forgets the present mount, as a reboot does, and makes a new one. */
+    void mount(int sharingMounts) {
+        exclusiveMounts = sharingMounts;
+        incarnation++;
         kernel = new KernelModel(world, this);
         startDaemon();
         kernel.initialize();
     }
 
+    Path mountDirectory() {
+        return stateDirectory.resolve("mounts/" + incarnation);
+    }
+
     private void startDaemon() {
         tasks.clear();
         kernel.disconnect();
+        boolean isExclusive = exclusiveMounts > 0;
         MountSettings settings = new MountSettings(
-                "", Path.of("/mnt"), new ApiAccess("http://api", "", ""), "v", "", "", false, false, false, Map.of());
-        MountFacts facts = new MountFacts(Integer.toString(number + 1).repeat(32), "", TreePaths.ROOT_ID, 0, "");
-        ServedMount.Shared shared = new ServedMount.Shared(new DaemonBudget(this, this), new MetadataCache(), metrics);
+                "",
+                Path.of("/mnt"),
+                new ApiAccess("http://api", "", ""),
+                "v",
+                "",
+                isExclusive ? HELD : "",
+                false,
+                false,
+                false,
+                isExclusive ? toString() : "",
+                Map.of());
+        long rootId =
+                isExclusive ? world.cluster.entry(HELD).orElseThrow().getPosix().getFileId() : TreePaths.ROOT_ID;
+        MountFacts facts = new MountFacts(String.format("%016x%016x", number + 1, incarnation), "", rootId, 0, "");
+        DaemonBudget budget = new DaemonBudget(this, this);
+        budget.exclusiveMounts().set(Math.max(0, exclusiveMounts - 1));
+        ServedMount.Shared shared = new ServedMount.Shared(budget, new MetadataCache(), metrics);
         try {
-            mount = new ServedMount(settings, facts, kernel, this, directory, shared, warnings::add, () -> {});
+            mount = new ServedMount(settings, facts, kernel, this, mountDirectory(), shared, warnings::add, () -> {});
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -114,7 +154,14 @@ final class Machine implements MountClock, Executor, Transport {
 
     void restart() {
         world.note(this + " restarts");
-        startDaemon();
+        withoutCrash(this::startDaemon);
+    }
+
+    /** For work that {@link #enter} has not begun, so that nothing would catch its crash. */
+    private void withoutCrash(Runnable work) {
+        depth += 2;
+        work.run();
+        depth -= 2;
     }
 
     @Override
@@ -158,11 +205,14 @@ final class Machine implements MountClock, Executor, Transport {
     }
 
     void tickMount() {
-        mount.tick();
+        withoutCrash(mount::tick);
     }
 
     @Override
     public long nanos() {
+        if (exclusiveMounts > 0 && random.nextInt(4) == 0 && !kernel.wouldLoseWrite()) {
+            mayCrash();
+        }
         return world.advance(1000);
     }
 
@@ -175,8 +225,15 @@ final class Machine implements MountClock, Executor, Transport {
     public void await(Object monitor, long timeoutMs) {
         assertThat(waits++).as("waits of one call, the last for %s", monitor).isLessThan(MAX_WAITS);
         boolean sleeps = monitor.getClass() == Object.class;
-        take(submitter -> !sleeps && NEEDED_BY_WAITERS.contains(submitter))
-                .ifPresentOrElse(Runnable::run, () -> world.advance(TimeUnit.MILLISECONDS.toNanos(timeoutMs)));
+        boolean awaitsLog = monitor.getClass().getSimpleName().equals("LogSender");
+        take(submitter -> !sleeps
+                        && (NEEDED_BY_WAITERS.contains(submitter) || (awaitsLog && submitter.equals("MountLease"))))
+                .ifPresentOrElse(Runnable::run, () -> {
+                    world.advance(TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+                    if (awaitsLog) {
+                        tickMount();
+                    }
+                });
     }
 
     @Override
@@ -199,6 +256,7 @@ final class Machine implements MountClock, Executor, Transport {
         SimulatedCluster.Answer answer = world.cluster.serve(request, bytes);
         assertThat(answer).as("the answer to %s", request).isNotNull();
         travel();
+        onAnswer.accept(request);
         if (world.strikes(Fault.LOST_MESSAGES)) {
             throw new Failure("the answer is lost", Stage.SENT, 0, false);
         }
@@ -215,6 +273,10 @@ final class Machine implements MountClock, Executor, Transport {
 
     private void travel() {
         world.meanwhile();
+        mayCrash();
+    }
+
+    private void mayCrash() {
         if (depth == 1 && world.strikes(Fault.CRASHES)) {
             throw new Crash();
         }

@@ -164,7 +164,7 @@ final class MountSimulation implements AutoCloseable {
         });
     }
 
-    private void calmly(Runnable work) {
+    void calmly(Runnable work) {
         boolean before = isCalm;
         isCalm = true;
         work.run();

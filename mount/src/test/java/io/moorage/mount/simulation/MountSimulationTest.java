@@ -46,10 +46,20 @@ class MountSimulationTest {
 
     @Test
     void mountsKeepTheirPromises() throws IOException {
+        runSeeds(SEEDS, WORKLOADS.values());
+    }
+
+    @Test
+    void anExclusiveMountKeepsItsPromises() throws IOException {
+        runSeeds(SEEDS / 4, List.of(ExclusiveWorkload::new));
+    }
+
+    private static void runSeeds(int count, Collection<Function<MountSimulation, Workload>> workloads)
+            throws IOException {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
         long seed = FIRST_SEED;
-        for (; seed < FIRST_SEED + SEEDS || System.nanoTime() < end; seed++) {
-            run(seed, GroupStore.NEWEST_FORMAT, WORKLOADS.values());
+        for (; seed < FIRST_SEED + count || System.nanoTime() < end; seed++) {
+            run(seed, GroupStore.NEWEST_FORMAT, workloads);
         }
         System.out.println("the seeds " + FIRST_SEED + " to " + (seed - 1) + " have passed");
     }
@@ -79,11 +89,13 @@ class MountSimulationTest {
         "SizeProbes,      kernelHasSize, true,  Log,      what sendfile shows after an open",
         "FileChanges,     mayBeRollback, false, Ranges,   the synced range",
         "FileLocks$Owner, uses,          true,  Counter,  the cluster has the lock that a program holds",
-        "MountContext,    isReadOnly,    true,  LockFile, success of O_EXCL for a name that is gone"
+        "MountContext,    isReadOnly,    true,  LockFile, success of O_EXCL for a name that is gone",
+        "TreeCache,       isValid,       true,  Exclusive, the file",
+        "CallRunner,      inherit,       false, Exclusive, the errno of"
     })
     void findsAFaultWhoseFixIsTakenOut(String type, String method, boolean answer, String workload, String finding)
             throws Exception {
-        String broken = "io.moorage.mount.files." + type;
+        String broken = "io.moorage.mount." + (workload.equals("Exclusive") ? "exclusive." : "files.") + type;
         ClassLoader parent = getClass().getClassLoader();
         Class<?> original = parent.loadClass(broken);
         assertThat(original.getDeclaredMethods()).extracting(Method::getName).contains(method);
@@ -116,7 +128,7 @@ class MountSimulationTest {
         List<String> others = new ArrayList<>();
         for (long seed = 1; seed <= 40; seed++) {
             try {
-                run(seed, format, List.of(WORKLOADS.get(workload)));
+                run(seed, format, List.of(WORKLOADS.getOrDefault(workload, ExclusiveWorkload::new)));
             } catch (AssertionError found) {
                 if (found.getCause().getMessage().contains(finding)) {
                     return;

@@ -10,15 +10,23 @@ import io.moorage.node.store.ChangesPage;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.StoreView;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.MountErrors;
+import io.moorage.protocol.v1.BatchCall;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.ContinueRestore;
 import io.moorage.protocol.v1.CreatePin;
+import io.moorage.protocol.v1.DeferredChange;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ExpireLeases;
 import io.moorage.protocol.v1.Invalidations;
+import io.moorage.protocol.v1.Lease;
+import io.moorage.protocol.v1.MountCommand;
+import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.RaiseFormat;
 import io.moorage.protocol.v1.RangeLock;
@@ -31,6 +39,7 @@ import io.moorage.protocol.v1.RestoreProgress;
 import io.moorage.protocol.v1.RestoreState;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.WriteCall;
+import io.moorage.protocol.v1.WriteRange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,6 +47,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -52,6 +62,9 @@ final class SimulatedCluster implements AutoCloseable {
     final List<Consumer<WriteCall>> writeChecks = new ArrayList<>();
 
     Consumer<MountRequest> onCall = request -> {};
+
+    /** Runs after each change of a batch. */
+    Runnable onDeferredChange = () -> {};
 
     /** The bytes of files, by id and version. */
     private final Map<List<Long>, ByteString> readVersions = new HashMap<>();
@@ -71,7 +84,7 @@ final class SimulatedCluster implements AutoCloseable {
         volume = succeed(create).getVolume().getId();
     }
 
-    private Result apply(Command.Builder command) {
+    Result apply(Command.Builder command) {
         long now = nowMs.getAsLong();
         CommandBatch batch = CommandBatch.newBuilder()
                 .setTimestampMs(now)
@@ -94,7 +107,8 @@ final class SimulatedCluster implements AutoCloseable {
         return switch (request.getCallCase()) {
             case POLL -> new Answer(poll(request.getPoll().getPosition()), ByteString.EMPTY);
             case READ -> read(request);
-            case DESCRIBE, LOOKUP, STAT, LIST, TEST_LOCK -> query(request);
+            case DESCRIBE, LOOKUP, STAT, LIST, TEST_LOCK, SEEK -> query(request);
+            case BATCH -> batch(request, bytes);
             default -> change(request, bytes);
         };
     }
@@ -107,7 +121,109 @@ final class SimulatedCluster implements AutoCloseable {
             command.getMountBuilder().getContentBuilder().setInline(bytes);
         }
         Result result = apply(request.hasRequest() ? command.setRequest(request.getRequest()) : command);
+        if (result.getFailure().getCode() == ErrorCode.ERROR_CODE_MOUNTED_EXCLUSIVELY) {
+            return new Answer(refusalOf(result), ByteString.EMPTY);
+        }
         return result.hasFailure() ? null : new Answer(VolumeMounts.responseOf(result), ByteString.EMPTY);
+    }
+
+    /** As an API server: a command for each change, and a refusal only if no change was applied before it. */
+    private Answer batch(MountRequest request, ByteString bytes) {
+        MountCommand empty = MountCommand.newBuilder()
+                .setHolder(HOLDER)
+                .setCall(request.toBuilder().setBatch(BatchCall.getDefaultInstance()))
+                .build();
+        MountResponse answer = responseTo(empty.toBuilder());
+        int offset = 0;
+        for (DeferredChange change : request.getBatch().getChangesList()) {
+            MountCommand.Builder command = empty.toBuilder();
+            command.getCallBuilder()
+                    .getBatchBuilder()
+                    .addChanges(change.toBuilder().clearSteps());
+            for (MountRequest step : change.getStepsList()) {
+                MountCommand.Builder added = command.addStepsBuilder().setCall(step);
+                int length = (int) step.getWrite().getRangesList().stream()
+                        .filter(range -> !range.getHole())
+                        .mapToLong(WriteRange::getLength)
+                        .sum();
+                if (length > 0) {
+                    added.getContentBuilder().setInline(bytes.substring(offset, offset + length));
+                }
+                offset += length;
+            }
+            MountResponse response = responseTo(command);
+            onDeferredChange.run();
+            if (!response.hasProgress()) {
+                return new Answer(
+                        change.equals(request.getBatch().getChanges(0)) ? response : answer, ByteString.EMPTY);
+            }
+            answer = response;
+        }
+        assertThat(offset).as("the bytes that the steps of a batch use").isEqualTo(bytes.size());
+        return new Answer(answer, ByteString.EMPTY);
+    }
+
+    private MountResponse responseTo(MountCommand.Builder command) {
+        Result result = apply(Command.newBuilder().setMount(command));
+        return result.hasFailure() ? refusalOf(result) : VolumeMounts.responseOf(result);
+    }
+
+    private static MountResponse refusalOf(Result result) {
+        return MountResponse.newBuilder()
+                .setError(MountErrors.of(result.getFailure().getCode()).orElse(MountError.MOUNT_ERROR_INVALID))
+                .setMessage(result.getFailure().getMessage())
+                .build();
+    }
+
+    /** Returns the files below a directory as a mount sees them, by their keys. */
+    Map<String, MountedFile> tree(String directory) {
+        Map<String, MountedFile> files = new TreeMap<>();
+        MountRequest.Builder list = MountRequest.newBuilder();
+        list.getListBuilder()
+                .setLimit(1000)
+                .getDirectoryBuilder()
+                .setId(entry(directory).orElseThrow().getPosix().getFileId());
+        for (MountedFile file : query(list.build()).response().getFilesList()) {
+            files.put(file.getKey(), file);
+            if (file.getKey().endsWith("/")) {
+                files.putAll(tree(file.getKey()));
+            }
+        }
+        return files;
+    }
+
+    /** Returns the sessions of the exclusive mounts. */
+    List<Lease> exclusiveSessions() {
+        try (StoreView view = store.view()) {
+            return view.readTree(ReadTreeRequest.newBuilder()
+                            .setVolumeId(volume)
+                            .setExclusions(true)
+                            .build())
+                    .getSessionsList();
+        }
+    }
+
+    /** As {@code moorage volume end-mount}. */
+    void evict(long session) {
+        Command.Builder command = Command.newBuilder();
+        command.getMountBuilder()
+                .setHolder(HOLDER)
+                .setEvicts(true)
+                .getCallBuilder()
+                .setSession(session)
+                .getCloseSessionBuilder();
+        succeed(command);
+    }
+
+    void setQuota(long entries, long bytes) {
+        Command.Builder command = Command.newBuilder();
+        command.getUpdateVolumeBuilder()
+                .getSpecBuilder()
+                .setName("v")
+                .setMountable(true)
+                .setQuotaEntries(entries)
+                .setQuotaBytes(bytes);
+        succeed(command);
     }
 
     /** Serves every range of a version that was read before, however outdated that version is. */

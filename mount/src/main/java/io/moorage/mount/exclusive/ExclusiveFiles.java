@@ -1,0 +1,437 @@
+package io.moorage.mount.exclusive;
+
+import com.google.protobuf.ByteString;
+import io.moorage.mount.files.Caller;
+import io.moorage.mount.files.Listings;
+import io.moorage.mount.files.MountContext;
+import io.moorage.mount.files.MountedTree;
+import io.moorage.mount.files.MountedTree.Shown;
+import io.moorage.mount.linux.Errno;
+import io.moorage.mount.remote.Waiter;
+import io.moorage.protocol.FileModes;
+import io.moorage.protocol.v1.CopyCall;
+import io.moorage.protocol.v1.CreateCall;
+import io.moorage.protocol.v1.ExchangeCall;
+import io.moorage.protocol.v1.ExtendedAttribute;
+import io.moorage.protocol.v1.FileTimestamp;
+import io.moorage.protocol.v1.LinkCall;
+import io.moorage.protocol.v1.MoveCall;
+import io.moorage.protocol.v1.RangeLock;
+import io.moorage.protocol.v1.WriteCall;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file system of a mount that holds its directory alone. Thread-safe.
+ *
+ * <p>It promises what a local disk does: {@link #syncAll} returns when all earlier changes of the mount are committed, and closing a file
+ * promises nothing. The kernel keeps the locks, and its caches are always right.
+ */
+@NullMarked
+public final class ExclusiveFiles implements MountedTree {
+    /** Bounds how long the kernel answers for a mount that has lost its lease. */
+    public static final int KERNEL_CACHE_SECONDS = 10;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ExclusiveFiles.class);
+
+    /** A mount that was just unmounted may still be sending its last changes. */
+    private static final int BUSY_ATTEMPTS = 12;
+
+    private static final long BUSY_PAUSE_MS = 250;
+
+    private final MountContext mount;
+    private final LogSender sender;
+    private final TreeCache cache;
+    private final CallRunner calls;
+    private final OpenFiles openFiles;
+    private final ParkedWrites parked;
+    private final DeferredNames names;
+    private final DeferredWrites writes;
+    private final ExclusiveReads reads;
+    private final Listings listings;
+    private final AtomicBoolean isReleasing = new AtomicBoolean();
+    private volatile @Nullable Errno connectRefusal;
+
+    /** Reads what an earlier daemon has left in the mount's directory. Calls nothing before the first {@link #tick}. */
+    public ExclusiveFiles(MountContext mount) throws IOException {
+        this.mount = mount;
+        sender = new LogSender(mount);
+        cache = new TreeCache(mount, sender);
+        calls = new CallRunner(mount, sender, cache);
+        openFiles = new OpenFiles(mount);
+        LogRecord.Header last = sender.log().newest();
+        parked = new ParkedWrites(mount, last == null ? 0 : last.requestId());
+        names = new DeferredNames(sender, cache, calls, openFiles);
+        writes = new DeferredWrites(cache, calls);
+        reads = new ExclusiveReads(mount, sender, cache, calls);
+        listings = new Listings(mount, reads);
+        mount.budget().exclusiveMounts().incrementAndGet();
+    }
+
+    @Override
+    public void tick() {
+        sender.tick();
+        synchronized (sender) {
+            cache.makeRoom();
+            openFiles.all().forEach(handle -> handle.readAhead().clearIfIdle());
+            if (openFiles.nextToRelease() != 0 && sender.isCurrent() && isReleasing.compareAndSet(false, true)) {
+                mount.budget().threads().execute(this::releaseClosedFiles);
+            }
+        }
+    }
+
+    @Override
+    public void connect(Caller caller) {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                mount.lease().openExclusive(caller, mount.settings().exclusiveHolder());
+                return;
+            } catch (Errno e) {
+                if (e.number() != Errno.EBUSY || attempt == BUSY_ATTEMPTS) {
+                    connectRefusal = e;
+                    throw e;
+                }
+            }
+            caller.sleep(BUSY_PAUSE_MS);
+        }
+    }
+
+    /** Fails if the cluster has not given the directory to this mount. */
+    public void checkNotRefused() {
+        Errno refusal = connectRefusal;
+        if (refusal != null) {
+            throw refusal;
+        }
+    }
+
+    @Override
+    public void distrustCaches() {
+        // The cache is never behind the kernel.
+    }
+
+    @Override
+    public FileTimestamp now() {
+        return FileModes.timestamp(calls.now());
+    }
+
+    @Override
+    public Shown lookup(Waiter waiter, long directory, String name) {
+        return calls.read(
+                waiter,
+                () -> cache.requireChild(cache.directory(directory), name).show());
+    }
+
+    @Override
+    public Shown stat(Waiter waiter, long fileId, boolean toReader) {
+        return calls.read(waiter, () -> cache.node(fileId).show());
+    }
+
+    @Override
+    public ByteString readLink(Waiter waiter, long fileId) {
+        return calls.read(waiter, () -> cache.node(fileId).file().getLinkTarget());
+    }
+
+    @Override
+    public List<ExtendedAttribute> extendedAttributes(Waiter waiter, long fileId) {
+        return calls.read(waiter, () -> cache.node(fileId).file().getPosix().getAttributesList());
+    }
+
+    @Override
+    public Listings listings() {
+        return listings;
+    }
+
+    @Override
+    public Shown make(Caller caller, CreateCall.Builder call) {
+        if (call.getName().isEmpty()) {
+            throw new Errno(Errno.ENOENT);
+        }
+        return calls.wasDone(caller)
+                ? lookup(caller, call.getDirectoryId(), call.getName())
+                : calls.change(caller, () -> names.create(caller, call).show());
+    }
+
+    /** If a former daemon has created a file without a name and not opened it, that empty file stays until the mount ends. */
+    @Override
+    public Created create(Caller caller, CreateCall.Builder call, Access access) {
+        boolean wasDone = calls.wasDone(caller);
+        return calls.change(caller, () -> {
+            OpenFiles.Handle earlier = openFiles.find(caller.id());
+            Node file;
+            if (earlier != null) {
+                file = cache.node(earlier.fileId());
+            } else if (wasDone && !call.getName().isEmpty()) {
+                file = cache.requireChild(cache.directory(call.getDirectoryId()), call.getName());
+            } else {
+                openFiles.requireRoom();
+                file = names.create(caller, call);
+            }
+            return new Created(
+                    file.show(), new Opened(openFiles.open(caller, file.id).number(), true));
+        });
+    }
+
+    @Override
+    public Shown link(Caller caller, LinkCall.Builder call) {
+        return calls.wasDone(caller)
+                ? stat(caller, call.getFileId(), false)
+                : calls.change(caller, () -> names.link(caller, call).show());
+    }
+
+    @Override
+    public void remove(Caller caller, long directory, String name, boolean isDirectory) {
+        changeOnce(caller, () -> names.remove(caller, directory, name, isDirectory));
+    }
+
+    @Override
+    public void move(Caller caller, MoveCall.Builder call) {
+        changeOnce(caller, () -> names.move(caller, call));
+    }
+
+    @Override
+    public void exchange(Caller caller, ExchangeCall.Builder call) {
+        changeOnce(caller, () -> names.exchange(caller, call));
+    }
+
+    private void changeOnce(Caller caller, Runnable change) {
+        if (!calls.wasDone(caller)) {
+            calls.run(caller, change);
+        }
+    }
+
+    @Override
+    public Shown change(Caller caller, long handle, WriteCall.Builder call, boolean dropsPrivileges) {
+        return calls.wasDone(caller)
+                ? stat(caller, call.getFileId(), false)
+                : calls.change(
+                        caller,
+                        () -> writes.change(caller, call.build(), dropsPrivileges, false)
+                                .show());
+    }
+
+    @Override
+    public Opened open(Caller caller, long fileId, Access access) {
+        return calls.read(
+                caller,
+                () -> new Opened(
+                        openFiles.open(caller, cache.existing(fileId).id).number(), true));
+    }
+
+    private OpenFiles.Handle handle(long number) {
+        synchronized (sender) {
+            return openFiles.get(number);
+        }
+    }
+
+    @Override
+    public void read(
+            Caller caller, long handle, long offset, int length, boolean direct, Consumer<List<ByteBuffer>> reply) {
+        reads.read(caller, handle(handle), offset, length, reply);
+    }
+
+    @Override
+    public long seek(Caller caller, long handle, long offset, boolean toHole) {
+        return reads.seek(caller, handle(handle).fileId(), offset, toHole);
+    }
+
+    @Override
+    public boolean wasSpooled(long requestId) {
+        synchronized (sender) {
+            return calls.inherit(requestId) || parked.has(requestId);
+        }
+    }
+
+    /** The kernel knows the size, so the offset of an append is right. */
+    @Override
+    public void spool(Caller caller, long handle, long offset, ByteBuffer data, boolean append, boolean ofMapping) {
+        synchronized (sender) {
+            long fileId = openFiles.get(handle).fileId();
+            if (!calls.tryChange(() -> writes.write(caller, fileId, offset, data))) {
+                parked.park(caller.id(), offset, data);
+                caller.mark();
+            }
+        }
+    }
+
+    @Override
+    public void completeWrite(Caller caller, long handle, boolean dropsPrivileges) {
+        long fileId = handle(handle).fileId();
+        boolean isParked;
+        synchronized (sender) {
+            isParked = parked.has(caller.id());
+        }
+        if (isParked) {
+            resumeWrite(caller, fileId);
+        }
+        try {
+            if (dropsPrivileges && stat(caller, fileId, false).stat().isPrivileged()) {
+                calls.run(
+                        caller,
+                        () -> writes.change(
+                                caller, WriteCall.newBuilder().setFileId(fileId).build(), true, true));
+            }
+            sender.awaitRoom(caller);
+        } catch (Errno e) {
+            // The bytes are logged. The next call reports why the log does not move.
+            LOG.debug("A write did not wait for room in the log: {}", e.reason());
+        }
+    }
+
+    private void resumeWrite(Caller caller, long fileId) {
+        try {
+            calls.run(
+                    caller,
+                    () -> parked.resume(caller.id(), (offset, data) -> writes.write(caller, fileId, offset, data)));
+        } catch (RuntimeException e) {
+            synchronized (sender) {
+                parked.delete(caller.id());
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public void directWriteFailed(long handle) {
+        // The kernel then truncates the file to the size that it knows, which is right.
+    }
+
+    @Override
+    public void grow(Caller caller, long handle, long size) {
+        calls.run(caller, () -> writes.grow(caller, openFiles.get(handle).fileId(), size));
+    }
+
+    @Override
+    public void punchHole(Caller caller, long handle, long offset, long length) {
+        calls.run(caller, () -> writes.punchHole(caller, openFiles.get(handle).fileId(), offset, length));
+    }
+
+    @Override
+    public long copy(Caller caller, long fromHandle, long toHandle, CopyCall.Builder call) {
+        call.setFromFileId(handle(fromHandle).fileId())
+                .setToFileId(handle(toHandle).fileId());
+        return calls.change(caller, () -> writes.copy(caller, call));
+    }
+
+    @Override
+    public void sync(Caller caller, long handle) {
+        sender.drainAll(caller);
+    }
+
+    @Override
+    public void syncAll(Caller caller, long handle) {
+        sender.drainAll(caller);
+    }
+
+    @Override
+    public void syncDirectory(Caller caller) {
+        sender.drainAll(caller);
+    }
+
+    @Override
+    public boolean isImpatient(long handle) {
+        return false;
+    }
+
+    @Override
+    public void flush(Caller caller, long handle, long lockOwner) {
+        throw new Errno(Errno.ENOSYS);
+    }
+
+    @Override
+    public void release(long number) {
+        synchronized (sender) {
+            OpenFiles.Handle handle = openFiles.find(number);
+            if (handle != null) {
+                openFiles.close(handle);
+                if (openFiles.nextToRelease() == handle.fileId()
+                        && sender.problem().isEmpty()) {
+                    calls.tryChange(() -> names.release(handle.fileId()));
+                }
+            }
+        }
+    }
+
+    /** Frees the unlinked files that {@link #release} could not free without a wait. */
+    private void releaseClosedFiles() {
+        long fileId = 0;
+        try {
+            while ((fileId = nextToRelease()) != 0) {
+                long next = fileId;
+                calls.run(mount.background(), () -> names.release(next));
+            }
+        } catch (Errno e) {
+            if (e.number() == Errno.ESTALE) {
+                synchronized (sender) {
+                    openFiles.stopKeeping(fileId);
+                }
+            }
+        } finally {
+            isReleasing.set(false);
+        }
+    }
+
+    private long nextToRelease() {
+        synchronized (sender) {
+            return openFiles.nextToRelease();
+        }
+    }
+
+    @Override
+    public RangeLock testLock(Caller caller, long handle, RangeLock lock) {
+        throw new Errno(Errno.ENOSYS);
+    }
+
+    @Override
+    public void setLock(Caller caller, long handle, RangeLock lock, boolean waits) {
+        throw new Errno(Errno.ENOSYS);
+    }
+
+    @Override
+    public long unsentBytes() {
+        return sender.unsentBytes();
+    }
+
+    @Override
+    public Duration unsentAge() {
+        return sender.unsentAge();
+    }
+
+    @Override
+    public long lostBytes() {
+        return sender.lostBytes();
+    }
+
+    @Override
+    public String problem() {
+        return sender.problem();
+    }
+
+    /** {@link #close} sets aside what is left. */
+    @Override
+    public void drain(Waiter waiter) {
+        try {
+            sender.drainAll(waiter);
+        } catch (Errno e) {
+            if (e.number() == Errno.EINTR) {
+                throw e;
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        mount.budget().exclusiveMounts().decrementAndGet();
+        synchronized (sender) {
+            openFiles.all().forEach(openFiles::close);
+            sender.close();
+        }
+    }
+}

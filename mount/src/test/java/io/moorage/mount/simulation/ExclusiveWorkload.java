@@ -1,0 +1,254 @@
+package io.moorage.mount.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.moorage.mount.linux.Errno;
+import io.moorage.protocol.FileModes;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Lease;
+import io.moorage.protocol.v1.MountRequest;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Machine 0 holds a directory alone, and makes {@link ModelledCalls}. Machine 1 and a writer by key try to change it. The invariants:
+ *
+ * <ol>
+ *   <li>Each state of the cluster is that of the model after some prefix of the calls, and the prefix only grows.
+ *   <li>What precedes an fsync is in that prefix, also if the machine then loses its state. No id is used twice.
+ *   <li>No other change applies below the directory, and no batch applies after its session.
+ *   <li>The log is bounded, and a lost one is kept.
+ * </ol>
+ */
+final class ExclusiveWorkload extends Workload {
+    private final Machine holder;
+    private final Set<Long> usedIds = new HashSet<>();
+    private final List<List<String>> unchecked = new ArrayList<>();
+    private final int sharingMounts;
+    private final boolean hasQuota;
+    private ModelledCalls calls;
+
+    /** The states of the model, from the earliest that the cluster may still have. */
+    private final List<List<String>> states = new ArrayList<>();
+
+    private boolean mayOvertake;
+    private boolean hasLostLease;
+
+    ExclusiveWorkload(MountSimulation world) {
+        super(world);
+        holder = world.machines.get(0);
+        sharingMounts = world.any(List.of(1, 200, 2000, 2000));
+        hasQuota = random.nextInt(4) == 0;
+        for (String key : List.of("a/a", "a/b", "a/c/a", "b", "c/d")) {
+            cluster.put(Machine.HELD + key, ByteString.copyFromUtf8(key));
+        }
+        if (hasQuota) {
+            cluster.setQuota(25, 500);
+        }
+        cluster.onDeferredChange = () -> {
+            if (random.nextInt(4) == 0) {
+                unchecked.add(new TreeModel(cluster).state());
+            }
+        };
+        holder.onAnswer = this::overtake;
+        mount();
+    }
+
+    private void mount() {
+        world.calmly(() -> holder.mount(sharingMounts));
+        calls = new ModelledCalls(world, holder, usedIds);
+        states.clear();
+        states.add(calls.model.state());
+        hasLostLease = false;
+        holder.lostLeases = 0;
+    }
+
+    /** Makes the answer to a look-up outdated, and the cache forget why. */
+    private void overtake(MountRequest request) {
+        if (mayOvertake && (request.hasLookup() || request.hasList() || request.hasStat())) {
+            mayOvertake = false;
+            long id = (request.hasList()
+                            ? request.getList().getDirectory()
+                            : request.getLookup().getDirectory())
+                    .getId();
+            for (int i = random.nextInt(12); i > 0; i--) {
+                attempt(() -> {
+                    calls.change(calls.directory(id));
+                    states.add(calls.model.state());
+                });
+            }
+            attempt(this::sync);
+            IntStream.range(0, 20).forEach(i -> attempt(calls::useUnnamedFile));
+            attempt(() -> calls.stat(calls.directory(id)));
+        }
+    }
+
+    @Override
+    Program newProgram(Machine machine, int slot) {
+        return new Program(machine) {
+            @Override
+            void step() {
+                if (machine.equals(holder)) {
+                    IntStream.range(0, 1 + random.nextInt(4)).forEach(i -> stepOfHolder());
+                } else if (!cluster.exclusiveSessions().isEmpty() && !holder.isBusy()) {
+                    world.calmly(() -> assertThatThrownBy(
+                                    () -> open(Machine.HELD + "new", KernelModel.O_CREAT | KernelModel.O_WRONLY))
+                            .as("a creation by another mount")
+                            .isInstanceOf(Errno.class));
+                }
+            }
+        };
+    }
+
+    private void stepOfHolder() {
+        int choice = random.nextInt(200);
+        if (hasLostLease) {
+            replaceLostMount();
+        } else if (choice == 0 && world.has(MountSimulation.Fault.LOST_LEASES)) {
+            world.note("the holder loses its state directory");
+            cluster.exclusiveSessions().forEach(session -> cluster.evict(session.getId()));
+            check();
+            mount();
+        } else if (choice < 8) {
+            attempt(this::sync);
+        } else if (choice < 30) {
+            mayOvertake = random.nextBoolean();
+            attempt(calls::lookUp);
+            mayOvertake = false;
+        } else {
+            attempt(choice < 80 ? calls::read : this::change);
+        }
+    }
+
+    private void change() {
+        calls.change();
+        states.add(calls.model.state());
+    }
+
+    private void sync() {
+        calls.sync();
+        checkObserved();
+        states.subList(0, states.size() - 1).clear();
+    }
+
+    private void attempt(Runnable call) {
+        try {
+            call.run();
+        } catch (Errno e) {
+            hasLostLease |= e.number() == Errno.EIO;
+            assertThat(
+                            e.number() == Errno.EIO
+                                    ? holder.lostLeases > 0
+                                    : e.number() == Errno.EDQUOT
+                                            && (hasQuota || world.has(MountSimulation.Fault.REFUSALS)))
+                    .as("a fault explains %s", Errno.nameOf(e.number()))
+                    .isTrue();
+        }
+    }
+
+    private void replaceLostMount() {
+        boolean hadRecords = unsentBytes() > 0;
+        world.calmly(() -> {
+            while (holder.runTask(submitter -> true)) {
+                world.advance(1000);
+            }
+            holder.tickMount();
+        });
+        assertThat(holder.warnings).anyMatch(warning -> warning.contains("has lost its lease"));
+        if (hadRecords) {
+            Path kept = holder.mountDirectory()
+                    .resolve("../../refused")
+                    .resolve(holder.mountDirectory().getFileName());
+            assertThat(kept.resolve("changes.txt").normalize()).isNotEmptyFile();
+        }
+        check();
+        mount();
+    }
+
+    private double unsentBytes() {
+        return holder.metrics.get("moorage.mount.unsent.bytes").gauge().value();
+    }
+
+    @Override
+    void writeByKey() {
+        if (!cluster.exclusiveSessions().isEmpty()) {
+            Command.Builder command = Command.newBuilder();
+            switch (random.nextInt(3)) {
+                case 0 ->
+                    command.getPutBuilder()
+                            .setKey(Machine.HELD + "a")
+                            .getContentBuilder()
+                            .setInline(ByteString.EMPTY);
+                case 1 -> command.getDeleteTreeBuilder().setPrefix(Machine.HELD).setLimit(10);
+                default -> command.getRenameBuilder().setFrom(Machine.HELD).setTo("elsewhere/");
+            }
+            assertThat(cluster.apply(command).getFailure().getMessage())
+                    .contains("is mounted exclusively by " + holder);
+        }
+    }
+
+    @Override
+    void check() {
+        if (random.nextInt(4) == 0 || cluster.exclusiveSessions().isEmpty()) {
+            unchecked.add(new TreeModel(cluster).state());
+        }
+        checkObserved();
+        // Each record takes at least 600 bytes of the share of 3 MiB, and has about a tenth of that in the file.
+        assertThat(unsentBytes()).as("the bytes of the log").isLessThan(2.0 * (3 << 20) / sharingMounts);
+        if (!world.has(MountSimulation.Fault.REFUSALS)) {
+            assertThat(holder.warnings).noneMatch(warning -> warning.contains("the cluster refuses"));
+        }
+    }
+
+    private void checkObserved() {
+        for (List<String> observed : unchecked) {
+            int index = states.indexOf(observed);
+            if (index < 0) {
+                assertThat(observed)
+                        .as("a state of the cluster that follows no prefix of the calls")
+                        .isEqualTo(states.get(states.size() - 1));
+            }
+            states.subList(0, index).clear();
+        }
+        unchecked.clear();
+    }
+
+    /** The cache has the times that the cluster derives, and no unlinked file is left. */
+    @Override
+    void checkSettled() {
+        world.calmly(() -> attempt(() -> {
+            calls.closeAll();
+            holder.tickMount();
+            while (holder.runTask(submitter -> true)) {
+                world.advance(1000);
+            }
+            sync();
+            assertThat(new TreeModel(cluster).state()).isEqualTo(calls.model.state());
+            assertThat(cluster.exclusiveSessions())
+                    .singleElement()
+                    .extracting(Lease::getKeys)
+                    .as("unlinked files")
+                    .isEqualTo(0);
+            Map<String, TreeModel.File> files = calls.model.files();
+            cluster.tree(Machine.HELD).forEach((key, stored) -> {
+                ByteBuffer shown = calls.stat(files.get(key));
+                assertThat(List.of(
+                                Instant.ofEpochSecond(shown.getLong(48), shown.getInt(68)),
+                                Instant.ofEpochSecond(shown.getLong(56), shown.getInt(72))))
+                        .as("the modification and change times of %s", key)
+                        .containsExactly(
+                                FileModes.instant(stored.getPosix().getModified()),
+                                FileModes.instant(stored.getPosix().getChanged()));
+            });
+        }));
+    }
+}
