@@ -125,7 +125,7 @@ csi:
   kubeletDirectory: /var/lib/kubelet
   # StorageClasses to create, each for a StorageCluster in a watched namespace.
   # - {name: moorage, cluster: main, clusterNamespace: storage}
-  # - {name: scratch, cluster: main, clusterNamespace: storage, reclaimPolicy: Delete, volumeSpec: {replicas: 1}}
+  # - {name: scratch, cluster: main, clusterNamespace: storage, reclaimPolicy: Delete, exclusive: true, volumeSpec: {replicas: 1}}
   storageClasses: []
   # If true, claims can have VolumeSnapshots. Kubernetes must have their definitions and the snapshot controller.
   snapshots: false

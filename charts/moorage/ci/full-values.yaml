@@ -76,4 +76,5 @@ csi:
       cluster: main
       clusterNamespace: photos
       reclaimPolicy: Delete
+      exclusive: true
       volumeSpec: {replicas: 1, compression: Zstd}

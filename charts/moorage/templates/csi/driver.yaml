@@ -35,6 +35,9 @@ allowVolumeExpansion: true
 parameters:
   cluster: {{ .cluster | quote }}
   clusterNamespace: {{ .clusterNamespace | quote }}
+  {{- if .exclusive }}
+  exclusive: "true"
+  {{- end }}
   {{- with .volumeSpec }}
   volumeSpec: {{ toJson . | quote }}
   {{- end }}
