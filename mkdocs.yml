@@ -74,6 +74,7 @@ nav:
       - architecture.md
       - reliability.md
       - mounts.md
+      - exclusive-mounts.md
       - security.md
       - performance.md
       - scaling.md

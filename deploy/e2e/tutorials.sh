@@ -14,7 +14,7 @@ home=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=deploy/e2e/blocks.sh
 . "$home/deploy/e2e/blocks.sh"
 
-taken=$(kubectl get namespace/{moorage-system,storage,shop} csidriver/csi.moorage.io storageclass/moorage --ignore-not-found --output name)
+taken=$(kubectl get namespace/{moorage-system,storage,shop} csidriver/csi.moorage.io storageclass/moorage{,-exclusive} --ignore-not-found --output name)
 if [ -n "$taken" ]; then
   echo "SKIPPED: the tutorials would change ${taken//$'\n'/, }"
   trap 'rm -rf "$work"' EXIT
@@ -63,7 +63,7 @@ kubectl() {
 tutorial() { step "$1: $2"; run_section "tutorial/$1" "$2"; } # PAGE HEADING
 # A section that is added to a tutorial must be added below.
 equal "sections of kubernetes.md" "$(sections tutorial/kubernetes.md | wc -l)" 6
-equal "sections of claims.md" "$(sections tutorial/claims.md | wc -l)" 6
+equal "sections of claims.md" "$(sections tutorial/claims.md | wc -l)" 7
 
 # ------------------------------------------------------------------------------------------------------------------------------
 step "network policies of the operator and of Prometheus"
@@ -138,7 +138,12 @@ if [ "${E2E_CSI:-true}" = true ]; then
     --output json | jq --exit-status '.metadata.deletionTimestamp == null'; }
   wait_for "$patience" "a new operator leads" leads
 
-  tutorial claims.md "6. Clean up"
+  tutorial claims.md "6. Create an exclusive claim"
+  printed '^2000 files$'
+  equal "pods that have written to it" "$(grep -c '^builder-' "$work/output")" 3
+  workspace=$(kubectl --namespace shop get pvc workspace --output 'jsonpath={.spec.volumeName}')
+  tutorial claims.md "7. Clean up"
+  kubectl wait "persistentvolume/$workspace" --for delete --timeout "${patience}s"
 fi
 
 step "helm uninstall has no warning without claims"
