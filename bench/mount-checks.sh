@@ -1,23 +1,23 @@
 #!/usr/bin/env bash
 # Tries a mounted volume with file system test suites and ordinary programs. What one mount writes, the other reads.
 #
-#   bench/mount-checks.sh FIRST SECOND [pjdfstest|fsx|git|rsync|tar|maven|sqlite]...
+#   bench/mount-checks.sh FIRST SECOND [pjdfstest|fsx|git|rsync|links|tar|maven|sqlite]...
 #
-# FIRST and SECOND are two mounts of one volume. pjdfstest needs root, and --allow-other for FIRST. FSX_OPERATIONS sets the length of
-# fsx. Ends with status 77 if a program is missing: `cargo install pjdfstest fsx` builds these two.
+# FIRST and SECOND are two mounts of one volume. pjdfstest needs root, and --allow-other for FIRST. If FIRST is exclusive, name
+# it twice. FSX_OPERATIONS sets the length of fsx.
+# Ends with status 77 if a program is missing: `cargo install pjdfstest fsx` builds these two.
 set -euo pipefail
 checkout=$(cd "$(dirname "$0")/.." && pwd)
 [ $# -ge 2 ] || { sed -n '4s/^# */usage: /p' "$0" >&2 && exit 2; }
 first=$(cd "$1" && pwd) second=$(cd "$2" && pwd)
 shift 2
-[ $# -gt 0 ] || set -- pjdfstest fsx git rsync tar maven sqlite
+[ $# -gt 0 ] || set -- pjdfstest fsx git rsync links tar maven sqlite
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
 # The tests of pjdfstest that may fail. docs/mounts.md has the reasons.
 exceptions=(
   '::(block|char)$' # devices
-  '^link::|^rename::(preserve_metadata|to_multiply_linked)|^unlink::(update_ctime_success|unchanged_ctime_failed)' # hard links
   '^rename::updates_link_parent$' # the link count of a directory
   '^utimensat::(changes_timestamps|subsecond|y2038|utime_omit|follow_symlink)' # access times
   '::enametoolong_path$' # paths of more than 1,280 bytes
@@ -85,6 +85,19 @@ check_rsync() {
   make_tree
   rsync -a "$scratch/tree/" "$here/copy"
   prints "" rsync -a --checksum --delete --dry-run --itemize-changes "$scratch/tree/" "$there/copy"
+}
+
+check_links() {
+  need rsync
+  make_tree
+  rsync -a "$scratch/tree/" "$here/monday"
+  rsync -a --link-dest ../monday "$scratch/tree/" "$here/tuesday"
+  cp -al "$here/tuesday" "$here/wednesday"
+  prints 3 stat -c %h "$there/monday/sparse"
+  rm -r "$here/monday"
+  prints "" rsync -a --checksum --delete --dry-run --itemize-changes "$scratch/tree/" "$there/wednesday"
+  echo more >>"$here/tuesday/a b/ü/random"
+  cmp "$here/tuesday/a b/ü/random" "$there/wednesday/a b/ü/random"
 }
 
 check_tar() {

@@ -46,7 +46,7 @@ start_etcd() { # adds the processes to $pids
   until curl -sf http://127.0.0.1:23380/health >/dev/null; do sleep 0.2; done
 }
 
-copy_tree() { # SOURCE TARGET; copies regular files and their directories, because volumes have no links
+copy_tree() { # SOURCE TARGET; copies regular files and their directories, because only mountable volumes have links
   mkdir -p "$2"
   (cd "$1" && find . -type f -exec cp --parents --no-preserve=mode --target-directory "$2" {} +)
 }
