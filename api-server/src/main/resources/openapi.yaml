@@ -178,6 +178,19 @@ paths:
       summary: Carry out one call of a mount daemon in a mountable volume
       requestBody: {description: 'A length-delimited MountRequest of mount.proto, and then the bytes of a write', required: true, content: {application/x-protobuf: {}}}
       responses: {'200': {description: 'A length-delimited MountResponse, and then the bytes of a read'}, default: {$ref: '#/components/responses/Problem'}}
+  /storage/volumes/{volume}/batch:
+    parameters: [{$ref: '#/components/parameters/volume'}]
+    post:
+      summary: Write many small files and directories, each as a PUT would; not atomic
+      requestBody:
+        description: At most 2 MiB
+        required: true
+        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {files: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/BatchFile'}}}}}}
+      responses:
+        '200':
+          description: 'A result for each file, in their order: its key and status 200, or its key and the members of a problem'
+          content: {application/json: {schema: {type: object, properties: {results: {type: array, items: {type: object, properties: {key: {type: string}, status: {type: integer}, type: {type: string}, detail: {type: string}}}}}}}}
+        default: {$ref: '#/components/responses/Problem'}
   /storage/volumes/{volume}/files:
     parameters: [{$ref: '#/components/parameters/volume'}]
     get: {summary: List the top directory of a volume, responses: {'200': {$ref: '#/components/responses/Listing'}, default: {$ref: '#/components/responses/Problem'}}}
@@ -197,6 +210,7 @@ paths:
         - {name: prefix, in: query, schema: {type: string}}
         - {name: delimiter, in: query, schema: {type: string, default: /}}
         - {name: recursive, in: query, schema: {type: boolean}}
+        - {name: contents, in: query, description: Add the contents of small files to a recursive list, schema: {type: boolean}}
         - {name: startAfter, in: query, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
       responses:
@@ -212,6 +226,7 @@ paths:
         - {name: If-None-Match, in: header, schema: {type: string}}
         - {name: Content-Digest, in: header, schema: {type: string}}
         - {name: Repr-Digest, in: header, schema: {type: string}}
+        - {name: X-Moorage-Posix, in: header, description: An Ownership as percent-encoded JSON, schema: {type: string}}
       requestBody: {content: {application/octet-stream: {}}}
       responses:
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
@@ -825,6 +840,28 @@ components:
         modifiedAt: {type: string, format: date-time}
         metadata: {type: object, additionalProperties: {type: string}}
         digests: {type: object, additionalProperties: {type: string}}
+        posix: {type: object, description: 'In a mountable volume: type, mode, modeInherited, mtime, and the fields of Ownership'}
+        content: {type: string, description: 'In base64; only in lists with contents=true'}
+    Ownership:
+      type: object
+      description: Only for mountable volumes
+      additionalProperties: false
+      required: [uid, gid]
+      properties:
+        uid: {type: integer, minimum: 0, maximum: 4294967294}
+        gid: {type: integer, minimum: 0, maximum: 4294967294}
+        attributes: {type: object, description: 'Values in base64, by names that begin with "user."; 16 KiB in all', additionalProperties: {type: string}}
+    BatchFile:
+      type: object
+      additionalProperties: false
+      required: [key]
+      properties:
+        key: {type: string, description: Ends with "/" for a directory}
+        content: {type: string, description: 'At most 64 KiB, in base64'}
+        contentType: {type: string}
+        sha256: {type: string, description: 'Of the content, in base64; verified and stored'}
+        metadata: {type: object, additionalProperties: {type: string}}
+        posix: {$ref: '#/components/schemas/Ownership'}
     Listing:
       type: object
       properties:

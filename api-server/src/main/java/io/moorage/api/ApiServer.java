@@ -169,6 +169,7 @@ public final class ApiServer implements AutoCloseable {
                 traffic,
                 new ResourcesApi(resources),
                 volumes,
+                settings,
                 users,
                 policies,
                 watchers,

@@ -31,6 +31,7 @@ import io.moorage.api.config.IpRange;
 import io.moorage.api.feed.CursorsApi;
 import io.moorage.api.feed.NotificationTargetsApi;
 import io.moorage.api.feed.WebhooksApi;
+import io.moorage.api.files.BatchWrites;
 import io.moorage.api.files.FileReads;
 import io.moorage.api.files.FileWrites;
 import io.moorage.api.fs.ExclusiveMountsApi;
@@ -48,8 +49,11 @@ import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.users.Users;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.api.volumes.VolumeAccess;
+import io.moorage.api.volumes.VolumeSettings;
+import io.moorage.protocol.StoreLimits;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** The table of all routes of the JSON APIs. {@code openapi.yaml} documents them; a test compares the two. */
 final class RestRoutes {
@@ -61,6 +65,7 @@ final class RestRoutes {
             TrafficHistory traffic,
             ResourcesApi resources,
             VolumeAccess access,
+            VolumeSettings settings,
             Users users,
             Policies policies,
             Watchers watchers,
@@ -76,7 +81,7 @@ final class RestRoutes {
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
         routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
         routes.addAll(resources(resources));
-        routes.addAll(files(volumes));
+        routes.addAll(files(volumes, name -> storesOwners(access, settings, name)));
         routes.addAll(mounts(volumes, watchers));
         routes.addAll(history(volumes));
         routes.addAll(keys(volumes, watchers));
@@ -140,9 +145,14 @@ final class RestRoutes {
                 get("/storage/volumes/{volume}/protection", MANAGES_VOLUMES, resources::protection));
     }
 
-    private static List<Route> files(AuthorizedVolumes volumes) {
+    /** The spec of a volume may be ahead of its group during an upgrade. */
+    private static boolean storesOwners(VolumeAccess access, VolumeSettings settings, String volume) {
+        return settings.isMountable(volume) && access.store(volume).versions().storeFormat() >= StoreLimits.TREE_FORMAT;
+    }
+
+    private static List<Route> files(AuthorizedVolumes volumes, Predicate<String> storesOwners) {
         FileReads reads = new FileReads(volumes);
-        FileWrites writes = new FileWrites(volumes);
+        FileWrites writes = new FileWrites(volumes, storesOwners);
         return List.of(
                 get("/storage/volumes/{volume}/files", READS_ENTRIES, reads::get),
                 get("/storage/volumes/{volume}/files/*", READS_ENTRIES, reads::get),
@@ -151,6 +161,7 @@ final class RestRoutes {
                 post("/storage/volumes/{volume}/files/*", WRITES_ENTRIES, writes::post),
                 delete("/storage/volumes/{volume}/files", WRITES_ENTRIES, writes::delete),
                 delete("/storage/volumes/{volume}/files/*", WRITES_ENTRIES, writes::delete),
+                post("/storage/volumes/{volume}/batch", WRITES_ENTRIES, new BatchWrites(volumes, storesOwners)::post),
                 post("/storage/volumes/{volume}/replication", WRITES_ENTRIES, writes::replicate),
                 get("/storage/volumes/{volume}/unreadable", READS_ENTRIES, reads::unreadable),
                 post("/storage/volumes/{volume}/check", MANAGES_VOLUMES, reads::check));

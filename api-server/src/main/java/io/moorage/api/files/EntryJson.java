@@ -4,6 +4,7 @@ import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
+import io.moorage.protocol.v1.ExtendedAttribute;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.PosixFields;
 import java.time.Instant;
@@ -66,6 +67,13 @@ final class EntryJson {
         json.put("uid", Integer.toUnsignedLong(fields.getUid()));
         json.put("gid", Integer.toUnsignedLong(fields.getGid()));
         json.put("mtime", FileModes.instant(fields.getModified()).toString());
+        Map<String, String> attributes = new LinkedHashMap<>();
+        for (ExtendedAttribute each : fields.getAttributesList()) {
+            attributes.put(
+                    each.getName(),
+                    Base64.getEncoder().encodeToString(each.getValue().toByteArray()));
+        }
+        json.put("attributes", attributes);
         return json;
     }
 

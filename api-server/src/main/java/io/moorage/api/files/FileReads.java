@@ -1,5 +1,6 @@
 package io.moorage.api.files;
 
+import com.google.protobuf.ByteString;
 import io.javalin.http.Context;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.api.errors.Problem;
@@ -174,16 +175,39 @@ public final class FileReads {
         String delimiter = exchange.flag("recursive")
                 ? ""
                 : Optional.ofNullable(context.queryParam("delimiter")).orElse("/");
-        ListResponse page = new StateSelector(volumes, exchange, path.volume())
-                .list(prefix, delimiter, exchange.query("startAfter"), exchange.queryNumber("limit", 1000, 1, 1000));
+        String startAfter = exchange.query("startAfter");
+        int limit = exchange.queryNumber("limit", 1000, 1, 1000);
+        boolean withContents = exchange.flag("contents");
+        if (withContents && !delimiter.isEmpty()) {
+            throw Problem.invalid("contents=true cannot have the delimiter '" + delimiter + "'; add recursive=true");
+        }
+        ListedContents.Page listed = withContents
+                ? new ListedContents(volumes, exchange, path.volume()).list(prefix, startAfter, limit)
+                : new ListedContents.Page(
+                        new StateSelector(volumes, exchange, path.volume()).list(prefix, delimiter, startAfter, limit),
+                        Map.of());
+        ListResponse page = listed.listing();
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("prefix", prefix);
         json.put("delimiter", delimiter);
-        json.put("items", page.getEntriesList().stream().map(EntryJson::of).toList());
+        json.put(
+                "items",
+                page.getEntriesList().stream()
+                        .map(entry -> item(entry, listed.contents()))
+                        .toList());
         json.put("commonPrefixes", page.getCommonPrefixesList());
         json.put("truncated", page.getTruncated());
         json.put("next", page.getNextStartAfter());
         exchange.json(200, json);
+    }
+
+    private static Map<String, Object> item(Entry entry, Map<String, ByteString> contents) {
+        Map<String, Object> json = EntryJson.of(entry);
+        ByteString content = contents.get(entry.getKey());
+        if (content != null) {
+            json.put("content", content.toByteArray());
+        }
+        return json;
     }
 
     /** Lists files of which no replica has all bytes. */

@@ -12,12 +12,14 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
+import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.VolumeReplication;
 import io.moorage.client.VolumeStore;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.StandbyRequest;
 import io.moorage.protocol.v1.TreeChange;
@@ -25,11 +27,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /** PUT, POST and DELETE of files and directories. A path that ends with "/" is a directory. */
 public final class FileWrites {
@@ -40,8 +44,11 @@ public final class FileWrites {
     private static final int DELETE_PAGE = 1000;
 
     private final AuthorizedVolumes volumes;
+    private final Predicate<String> storesOwners;
 
-    public FileWrites(AuthorizedVolumes volumes) {
+    /** @param storesOwners tests the name of a volume that exists */
+    public FileWrites(AuthorizedVolumes volumes, Predicate<String> storesOwners) {
+        this.storesOwners = storesOwners;
         this.volumes = volumes;
     }
 
@@ -59,15 +66,18 @@ public final class FileWrites {
                 throw Problem.invalid(
                         "'" + path.key() + "' names a directory, which has no content; leave the '/' out");
             }
-            answer(
-                    exchange,
-                    path,
-                    store.makeDirectory(path.key(), metadata(context), condition, exchange.callOptions()));
+            PutOptions options = new PutOptions(path.key(), "", metadata(context), condition, List::of);
+            DirectoryOptions directory = asDirectory(withOwnership(exchange, path, options));
+            VolumeStore allowed = volumes.storeForWriting(exchange, path.volume(), path.key());
+            answer(exchange, path, allowed.versions().putDirectory(directory, exchange.callOptions()));
             return;
         }
         Digests digests = Digests.ofUpload(context);
-        PutOptions options = new PutOptions(
-                path.key(), exchange.header("Content-Type"), metadata(context), condition, digests::verify);
+        PutOptions options = withOwnership(
+                exchange,
+                path,
+                new PutOptions(
+                        path.key(), exchange.header("Content-Type"), metadata(context), condition, digests::verify));
         volumes.chargeUpload(exchange, path.volume(), path.key());
         answer(
                 exchange,
@@ -77,6 +87,25 @@ public final class FileWrites {
                         digests.compute(exchange.bodyStream()),
                         context.req().getContentLengthLong(),
                         exchange.callOptions()));
+    }
+
+    private PutOptions withOwnership(HttpExchange exchange, EntryPath path, PutOptions options) throws IOException {
+        String header = exchange.context().header(PosixBody.HEADER);
+        if (header == null) {
+            return options;
+        }
+        PosixFields fields = PosixBody.ofHeader(header).toFields(path.key(), options.metadata(), Instant.now());
+        // The right comes first, so that a refusal reveals nothing about the volume.
+        volumes.storeForWriting(exchange, path.volume(), path.key());
+        if (!storesOwners.test(path.volume())) {
+            throw PosixBody.notMountable(path.volume());
+        }
+        return options.withPosix(fields);
+    }
+
+    static DirectoryOptions asDirectory(PutOptions options) {
+        return new DirectoryOptions(
+                options.key(), "", options.metadata(), List.of(), options.precondition(), options.posix());
     }
 
     public void post(HttpExchange exchange) throws IOException {
@@ -216,7 +245,7 @@ public final class FileWrites {
      *
      * @param field names the faulty part of the request in the error
      */
-    private static void checkName(String field, String key) {
+    static void checkName(String field, String key) {
         if (SnapshotPath.isReserved(key)) {
             throw Problem.invalid(field + " " + SnapshotPath.readOnlyMessage(key));
         }

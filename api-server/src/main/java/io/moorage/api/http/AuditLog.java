@@ -91,19 +91,30 @@ public final class AuditLog {
         return appender;
     }
 
-    /** Records a request that has its response. */
+    /** Records a request that has its response, and each file of a batch. */
     public void record(HttpExchange exchange) {
         Context context = exchange.context();
         int status = context.statusCode();
-        boolean refused = status == UNAUTHORIZED || status == FORBIDDEN;
-        if (!log.isInfoEnabled()
-                || !refused
-                        && !reads
-                        && (exchange.isRoutine()
-                                || READING_METHODS.contains(context.req().getMethod()))) {
+        if (!log.isInfoEnabled()) {
             return;
         }
-        Authorizer authorizer = exchange.authorizer();
+        String method = context.req().getMethod();
+        boolean logsSuccess = reads || !(exchange.isRoutine() || READING_METHODS.contains(method));
+        if (logsSuccess || isRefusal(status)) {
+            write(exchange, exchange.authorizer(), method + " " + exchange.operation(), loggedPath(exchange), status);
+            for (BatchedRequest file : exchange.batched()) {
+                String path = isEncrypted.test(file.volume()) ? file.path("...") : file.path();
+                String action = file.method() + " " + BatchedRequest.ROUTE;
+                write(exchange, file.authorizer(), action, path, file.statusOr(status));
+            }
+        }
+    }
+
+    private static boolean isRefusal(int status) {
+        return status == UNAUTHORIZED || status == FORBIDDEN;
+    }
+
+    private void write(HttpExchange exchange, Authorizer authorizer, String action, String path, int status) {
         Decision decision = authorizer.lastDecision();
         String scope = authorizer.lastScope();
         int colon = scope.indexOf(':');
@@ -115,10 +126,10 @@ public final class AuditLog {
         appendField(line, "user", authorizer.principal().name());
         appendField(line, "credential", authorizer.principal().credential());
         appendField(line, "address", exchange.client().address());
-        appendField(line, "action", context.req().getMethod() + " " + exchange.operation());
-        appendField(line, "path", shortened(loggedPath(exchange)));
+        appendField(line, "action", action);
+        appendField(line, "path", shortened(path));
         appendField(line, "resource", shortened(logged));
-        line.append("\"allowed\":").append(!refused).append(',');
+        line.append("\"allowed\":").append(!isRefusal(status)).append(',');
         appendField(line, "rule", decision.rule().replace(scope, logged));
         log.info(line.append("\"status\":").append(status).append('}').toString());
     }

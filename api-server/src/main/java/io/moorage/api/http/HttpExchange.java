@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -51,6 +52,7 @@ public final class HttpExchange {
     private final String requestId;
     private final RequestPipeline pipeline;
     private final RequestAllowance allowance;
+    private final List<BatchedRequest> batched = new ArrayList<>();
     /** The client for which the request occupies a slot; null until the sender is known. */
     private String slotOwner;
 
@@ -147,6 +149,20 @@ public final class HttpExchange {
      */
     public void chargeVolume(String volume) {
         allowance.chargeVolume(volume, authorizer.lastKey(volume), bodyLength());
+    }
+
+    /** Applies the limits of requests to one more file of a batch; see {@link RequestAllowance#chargeBatched}. */
+    public void chargeBatched(boolean isAllowed) {
+        allowance.chargeBatched(isAllowed);
+    }
+
+    /** Gives a file of a batch its line in the audit log. */
+    public void addBatched(BatchedRequest request) {
+        batched.add(request);
+    }
+
+    List<BatchedRequest> batched() {
+        return batched;
     }
 
     private long bodyLength() {

@@ -50,6 +50,7 @@ public final class RequestAllowance {
     private long refreshedNanos;
     private long unreportedBytes;
     private long totalBytes;
+    private int batchedFiles;
     private boolean hasBody;
     private boolean isRead;
 
@@ -94,6 +95,29 @@ public final class RequestAllowance {
                 pacer.moved(paid);
                 unpaid -= paid;
             }
+        }
+    }
+
+    /**
+     * Charges one more file of a batch as a request: to the sender, and after {@link #chargeVolume} to the volume if it is allowed.
+     *
+     * @throws LimitExceededException if one is above its limit; the others then do not count the file
+     */
+    public void chargeBatched(boolean isAllowed) {
+        int before = charged.size();
+        try {
+            if (sender != null) {
+                chargeSender(sender);
+            }
+            if (isAllowed) {
+                chargeRequest(Owner.VOLUME, volumes.get(0), limiter.limits(Owner.VOLUME, volumes.get(0)));
+                batchedFiles++;
+            }
+        } catch (LimitExceededException e) {
+            while (charged.size() > before) {
+                charged.remove(charged.size() - 1).giveBack(1);
+            }
+            throw e;
         }
     }
 
@@ -234,7 +258,7 @@ public final class RequestAllowance {
                 bucket.giveBack(1);
             }
         }
-        report(1, outcome != Outcome.FORBIDDEN);
+        report(1 + batchedFiles, outcome != Outcome.FORBIDDEN);
     }
 
     /**

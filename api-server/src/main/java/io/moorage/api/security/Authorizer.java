@@ -169,6 +169,13 @@ public final class Authorizer {
         return new Authorizer(Principal.ANONYMOUS, Map::of, Policies.NONE);
     }
 
+    /** Returns an authorizer for one file of a request for many, whose decision the audit log shows separately. */
+    public Authorizer withoutDecisions() {
+        Authorizer fresh = new Authorizer(principal, conditions, policies);
+        fresh.needsGrants = needsGrants;
+        return fresh;
+    }
+
     public Principal principal() {
         return principal;
     }

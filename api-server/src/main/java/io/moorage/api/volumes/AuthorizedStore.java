@@ -51,7 +51,7 @@ final class AuthorizedStore implements VolumeStore {
 
     /** Checks one key. A key that ends with "/" is a directory, and stands for everything below it. */
     private VolumeStore allowed(Permission permission, String key) {
-        authorizer.check(permission, key.endsWith("/") ? Scope.below(volume, key) : Scope.key(volume, key));
+        authorizer.check(permission, AuthorizedVolumes.scopeOf(volume, key));
         return store.get();
     }
 
@@ -92,7 +92,7 @@ final class AuthorizedStore implements VolumeStore {
 
     @Override
     public FileBatches batches() {
-        throw new UnsupportedOperationException("only backups use batches");
+        throw new UnsupportedOperationException("the handlers of batches check the rights for each file by themselves");
     }
 
     @Override

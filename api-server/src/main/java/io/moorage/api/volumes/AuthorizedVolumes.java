@@ -25,6 +25,21 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
                 () -> volumes.store(volume));
     }
 
+    /**
+     * Opens a volume after checking that the sender may write a key. The result checks nothing, so it is only for that key.
+     *
+     * @throws io.moorage.api.errors.Problem 403 or 404
+     */
+    public VolumeStore storeForWriting(HttpExchange exchange, String volume, String key) {
+        exchange.authorizer().check(Authorizer.Permission.WRITE, scopeOf(volume, key));
+        return volumes.stores().apply(findAndCharge(exchange, volume));
+    }
+
+    /** A key that ends with "/" is a directory, and stands for everything below it. */
+    public static Authorizer.Scope scopeOf(String volume, String key) {
+        return key.endsWith("/") ? Authorizer.Scope.below(volume, key) : Authorizer.Scope.key(volume, key);
+    }
+
     /** Opens a volume as keys. Missing volumes and missing rights are reported by its methods. */
     public Kv keys(HttpExchange exchange, String volume) {
         return new AuthorizedKv(

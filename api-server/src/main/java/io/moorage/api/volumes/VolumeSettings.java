@@ -33,6 +33,12 @@ public interface VolumeSettings {
 
     Optional<DescribedVolume> find(String name);
 
+    default boolean isMountable(String name) {
+        return find(name)
+                .filter(volume -> Boolean.TRUE.equals(volume.spec().mountable()))
+                .isPresent();
+    }
+
     /** Whether a volume is encrypted at rest, or the volumes are not known yet. Neither blocks nor throws. */
     boolean mayBeEncrypted(String name);
 

@@ -3,6 +3,7 @@ package io.moorage.it.fuzz;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import com.sun.management.ThreadMXBean;
+import io.moorage.api.files.BatchesTarget;
 import io.moorage.api.s3.auth.PoliciesTarget;
 import io.moorage.api.s3.auth.SignaturesTarget;
 import io.moorage.api.s3.bucket.XmlTarget;
@@ -28,6 +29,7 @@ public final class Fuzzer {
 
     static final Map<String, Callable<FuzzTarget>> TARGETS = new TreeMap<>(Map.of(
             "aws-chunked", AwsChunkedTarget::new,
+            "batches", BatchesTarget::new,
             "bulk-frames", BulkFramesTarget::new,
             "fuse", FuseTarget::new,
             "policies", PoliciesTarget::new,

@@ -1,0 +1,230 @@
+package io.moorage.api.files;
+
+import io.moorage.api.errors.Problem;
+import io.moorage.api.http.BatchedRequest;
+import io.moorage.api.http.HttpExchange;
+import io.moorage.api.limits.LimitExceededException;
+import io.moorage.api.security.Authorizer.Permission;
+import io.moorage.api.volumes.AuthorizedVolumes;
+import io.moorage.client.CallOptions;
+import io.moorage.client.FileBatches.SmallFile;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VersionedStore.DirectoryOptions;
+import io.moorage.client.VolumeStore;
+import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores many small files and directories with one request. Each counts as a PUT of its own for rights, rate limits and the audit log,
+ * and becomes the same command, so that the group applies quotas, versioning and locks as usual. Thread-safe.
+ *
+ * <p>A batch is not atomic. A file that is refused gets its problem as its result. If the cluster is unavailable, the whole request
+ * fails, because each further file would wait for its own deadline.
+ */
+@NullMarked
+public final class BatchWrites {
+    private static final int MAX_BODY_BYTES = 2 << 20;
+
+    /** A group remembers the results of 8,192 commands of one API server, and retries rely on them. */
+    private static final int MAX_BATCHES_PER_GROUP = 8;
+
+    private final AuthorizedVolumes volumes;
+    private final Predicate<String> storesOwners;
+    private final Map<GroupId, Semaphore> turns = new ConcurrentHashMap<>();
+
+    /** @param storesOwners tests the name of a volume that exists */
+    public BatchWrites(AuthorizedVolumes volumes, Predicate<String> storesOwners) {
+        this.volumes = volumes;
+        this.storesOwners = storesOwners;
+    }
+
+    public void post(HttpExchange exchange) throws IOException {
+        exchange.requireJson();
+        exchange.withBody(MAX_BODY_BYTES, body -> {
+            refuseConditions(exchange);
+            Batch batch = new Batch(exchange, BatchFile.parseAll(body));
+            batch.store();
+            exchange.json(200, Map.of("results", batch.results()));
+        });
+    }
+
+    /** Ignoring a condition would replace files that the sender wants to keep. */
+    private static void refuseConditions(HttpExchange exchange) {
+        for (String name : List.of("If-Match", "If-None-Match", "If-Unmodified-Since")) {
+            if (exchange.context().header(name) != null) {
+                throw Problem.invalid(
+                        name + " does not apply to a batch, which replaces its files; store each file with a PUT");
+            }
+        }
+    }
+
+    private static final class Item {
+        private final BatchFile file;
+        private final BatchedRequest request;
+        private @Nullable Problem problem;
+
+        Item(BatchFile file, BatchedRequest request) {
+            this.file = file;
+            this.request = request;
+        }
+
+        void refuse(Problem refusal) {
+            problem = refusal;
+            request.setStatus(refusal.status());
+        }
+    }
+
+    private final class Batch {
+        private final HttpExchange exchange;
+        private final String volume;
+        private final CallOptions call;
+        private final Map<String, Item> items = new LinkedHashMap<>();
+
+        Batch(HttpExchange exchange, List<BatchFile> files) {
+            this.exchange = exchange;
+            this.volume = exchange.pathParam("volume");
+            this.call = exchange.callOptions();
+            for (BatchFile file : files) {
+                BatchedRequest request = new BatchedRequest(exchange, "PUT", volume, file.key());
+                items.put(file.key(), new Item(file, request));
+            }
+        }
+
+        void store() throws IOException {
+            if (items.isEmpty()) {
+                volumes.findVisible(exchange, volume);
+                return;
+            }
+            items.values().forEach(this::checkRight);
+            List<Item> allowed =
+                    items.values().stream().filter(item -> item.problem == null).toList();
+            if (allowed.isEmpty()) {
+                charge(items.values().iterator().next());
+                return;
+            }
+            VolumeStore store = volumes.volumes().store(volume);
+            exchange.chargeVolume(volume);
+            charge(allowed.get(0));
+            List<SmallFile> files = check(allowed);
+            Semaphore turn = awaitTurn(store.volume().group());
+            try {
+                submit(store, files);
+            } finally {
+                turn.release();
+            }
+            allowed.stream().filter(item -> item.problem == null).forEach(item -> item.request.setStatus(200));
+        }
+
+        private void checkRight(Item item) {
+            String key = item.file.key();
+            try {
+                item.request.authorizer().check(Permission.WRITE, AuthorizedVolumes.scopeOf(volume, key));
+            } catch (Problem e) {
+                item.refuse(e);
+            }
+        }
+
+        /** Applies the rate limits, and adds the files to the audit log. The request itself has paid for one of them. */
+        private void charge(Item paid) {
+            for (Item item : items.values()) {
+                exchange.addBatched(item.request);
+                try {
+                    if (!item.equals(paid)) {
+                        exchange.chargeBatched(item.problem == null);
+                    }
+                } catch (LimitExceededException e) {
+                    item.refuse(new Problem(429, "rate-limited", Reasons.of(e)));
+                }
+            }
+        }
+
+        private List<SmallFile> check(List<Item> allowed) {
+            boolean refusesOwners =
+                    allowed.stream().anyMatch(item -> item.file.posix() != null) && !storesOwners.test(volume);
+            Instant now = Instant.now();
+            List<SmallFile> files = new ArrayList<>();
+            for (Item item : allowed) {
+                try {
+                    if (item.problem == null && refusesOwners && item.file.posix() != null) {
+                        item.refuse(PosixBody.notMountable(volume));
+                    } else if (item.problem == null) {
+                        files.add(item.file.check(now));
+                    }
+                } catch (Problem e) {
+                    item.refuse(e);
+                }
+            }
+            return files;
+        }
+
+        private Semaphore awaitTurn(GroupId group) {
+            Semaphore turn = turns.computeIfAbsent(group, any -> new Semaphore(MAX_BATCHES_PER_GROUP, true));
+            try {
+                if (turn.tryAcquire(call.deadline().toMillis(), TimeUnit.MILLISECONDS)) {
+                    return turn;
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+            throw new Problem(503, "slow-down", "too many batches wait for the group of '" + volume + "'; retry")
+                    .header("Retry-After", "1");
+        }
+
+        /** Directories come last, because each new name changes the time of its directory in a mountable volume. */
+        private void submit(VolumeStore store, List<SmallFile> all) throws IOException {
+            List<SmallFile> files = new ArrayList<>();
+            List<DirectoryOptions> directories = new ArrayList<>();
+            for (SmallFile each : all) {
+                if (each.options().key().endsWith("/")) {
+                    directories.add(FileWrites.asDirectory(each.options()));
+                } else {
+                    files.add(each);
+                }
+            }
+            if (!files.isEmpty()) {
+                store.batches()
+                        .put(files, call, (file, e) -> refuse(file.options().key(), e));
+            }
+            if (!directories.isEmpty()) {
+                store.batches().putDirectories(directories, call, (directory, e) -> refuse(directory.key(), e));
+            }
+        }
+
+        private void refuse(String key, MoorageException failure) {
+            Problem problem = Problem.of(failure);
+            if (problem.status() == 503) {
+                // Other files of the batch may have been stored.
+                throw problem.with("mayHaveTakenEffect", true).header("Retry-After", "1");
+            }
+            Objects.requireNonNull(items.get(key)).refuse(problem);
+        }
+
+        List<Map<String, Object>> results() {
+            List<Map<String, Object>> results = new ArrayList<>();
+            for (Item item : items.values()) {
+                Map<String, Object> result = new LinkedHashMap<>();
+                result.put("key", item.file.key());
+                Problem problem = item.problem;
+                result.putAll(
+                        problem == null
+                                ? Map.of("status", 200)
+                                : problem.body(item.request.path(), exchange.requestId()));
+                results.add(result);
+            }
+            return results;
+        }
+    }
+}

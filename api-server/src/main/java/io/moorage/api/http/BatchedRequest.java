@@ -1,0 +1,54 @@
+package io.moorage.api.http;
+
+import io.moorage.api.security.Authorizer;
+import org.jspecify.annotations.NullMarked;
+
+/** The GET or PUT of one file within a request for many. It has its own decision, and its own line in the audit log. Not thread-safe. */
+@NullMarked
+public final class BatchedRequest {
+    static final String ROUTE = "/storage/volumes/{volume}/files/*";
+
+    private final Authorizer authorizer;
+    private final String method;
+    private final String volume;
+    private final String key;
+    /** 0 until the file has a result. */
+    private int status;
+
+    public BatchedRequest(HttpExchange outer, String method, String volume, String key) {
+        this.authorizer = outer.authorizer().withoutDecisions();
+        this.method = method;
+        this.volume = volume;
+        this.key = key;
+    }
+
+    public Authorizer authorizer() {
+        return authorizer;
+    }
+
+    /** Returns the path that a request for this file alone would have. */
+    public String path() {
+        return path(EntryPath.encode(key));
+    }
+
+    String path(String shownKey) {
+        return "/storage/volumes/" + volume + "/files/" + shownKey;
+    }
+
+    String method() {
+        return method;
+    }
+
+    String volume() {
+        return volume;
+    }
+
+    public void setStatus(int value) {
+        status = value;
+    }
+
+    /** A file without a result shares the fate of the outer request. */
+    int statusOr(int ofOuterRequest) {
+        return status == 0 ? ofOuterRequest : status;
+    }
+}
