@@ -188,7 +188,9 @@ class CrashIT {
         for (int i = 0; i < CLI_FILES; i++) {
             Path file = source.resolve(name(i));
             Files.createDirectories(file.getParent());
-            Files.write(file, content(name(i), i % 50 == 0 ? 3 << 20 : 10_000 + 100 * i));
+            // Every second file is too large for a batch, so that the upload lasts until the kill.
+            int size = (i % 2 == 0 ? 70_000 : 1000) + 100 * i;
+            Files.write(file, content(name(i), i % 50 == 0 ? 3 << 20 : size));
         }
         return source;
     }

@@ -52,6 +52,13 @@ public final class MountCalls {
         return info.getRoot().getPosix().getFileId();
     }
 
+    /** Holds the directory, as an exclusive mount does. */
+    public void openExclusive(String holder) throws Exception {
+        MountRequest.Builder call = MountRequest.newBuilder();
+        call.getOpenExclusiveBuilder().setTtlMs(600_000).setHolderName(holder);
+        session = ok(call).getInfo().getSession();
+    }
+
     HttpResponse<byte[]> send(MountRequest.Builder request, byte[] bytes) throws Exception {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         request.setRoot(root)

@@ -3,6 +3,7 @@ package io.moorage.cli.commands;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.files.Download;
+import io.moorage.cli.files.LocalOwners;
 import io.moorage.cli.files.Progress;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
@@ -60,18 +61,25 @@ public final class GetCommand extends CliCommand {
                 Transfers transfers =
                         new Transfers(options.jobs, line -> progress.printBetween(() -> session.warn(line)))) {
             Download download = new Download(api, progress, options.verify);
+            LocalOwners owners = new LocalOwners(transfers, options.carriesOwners());
             if (options.recursive && new RemoteFiles(api).requireDirectoryOrFile(from)) {
                 download.toDirectory(
-                        from, intoTarget ? Download.inDirectory(to, from) : to, transfers, options.skipExisting);
+                        from,
+                        intoTarget ? Download.inDirectory(to, from) : to,
+                        transfers,
+                        owners,
+                        options.skipExisting);
             } else {
                 RemoteFiles.Entry entry = download.find(from);
                 progress.expect(entry.size());
-                download.toFile(from, entry, intoTarget || Files.isDirectory(to) ? Download.inDirectory(to, from) : to);
+                download.toFile(
+                        from, entry, intoTarget || Files.isDirectory(to) ? Download.inDirectory(to, from) : to, owners);
                 transfers.addDone(entry.size());
             }
             Duration elapsed = progress.elapsed();
             // Clears the progress line.
             progress.close();
+            transfers.warnOfNotCarried();
             if (session.json()) {
                 session.printJson(transfers.json(elapsed));
             } else {

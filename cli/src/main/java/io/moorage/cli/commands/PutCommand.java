@@ -5,6 +5,7 @@ import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.FileUpload;
+import io.moorage.cli.files.OwnershipUpload;
 import io.moorage.cli.files.Progress;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.StreamUpload;
@@ -50,7 +51,8 @@ public final class PutCommand extends CliCommand {
                 names = "--jobs",
                 paramLabel = "N",
                 defaultValue = "4",
-                description = "number of files to transfer at a time (default: ${DEFAULT-VALUE})")
+                description =
+                        "number of files, or batches of small ones, to transfer at a time (default: ${DEFAULT-VALUE})")
         int jobs;
 
         @Option(
@@ -65,6 +67,15 @@ public final class PutCommand extends CliCommand {
                 fallbackValue = "true",
                 description = "compare the SHA-256 of each file, or do not (default: compare)")
         boolean verify = true;
+
+        @Option(
+                names = "--no-owners",
+                description = "with -r, leave out the owners and extended attributes, which mountable volumes store")
+        boolean noOwners;
+
+        boolean carriesOwners() {
+            return recursive && !noOwners;
+        }
 
         void check() {
             if (jobs < 1 || jobs > MAX_JOBS) {
@@ -108,12 +119,14 @@ public final class PutCommand extends CliCommand {
         try (Progress progress = new Progress(session.console(), "put", !session.json());
                 Transfers transfers =
                         new Transfers(options.jobs, line -> progress.printBetween(() -> session.warn(line)))) {
+            OwnershipUpload owners = new OwnershipUpload(api, transfers, target.volume(), options.carriesOwners());
             for (String source : sources) {
-                entry = put(api, progress, transfers, source, target).orElse(null);
+                entry = put(api, progress, transfers, owners, source, target).orElse(null);
             }
             Duration elapsed = progress.elapsed();
             // Clears the progress line.
             progress.close();
+            transfers.warnOfNotCarried();
             if (session.json()) {
                 Map<String, Object> json = transfers.json(elapsed);
                 json.put("entry", several ? null : entry);
@@ -161,7 +174,12 @@ public final class PutCommand extends CliCommand {
 
     /** @return the stored entry, if the source is a single file that was not skipped */
     private Optional<JsonNode> put(
-            ApiClient api, Progress progress, Transfers transfers, String source, RemotePath target)
+            ApiClient api,
+            Progress progress,
+            Transfers transfers,
+            OwnershipUpload owners,
+            String source,
+            RemotePath target)
             throws IOException {
         if (source.equals("-")) {
             JsonNode entry = new StreamUpload(api, progress, options.verify)
@@ -169,7 +187,7 @@ public final class PutCommand extends CliCommand {
             transfers.addDone(entry.path("size").asLong());
             return Optional.of(entry);
         }
-        FileUpload upload = new FileUpload(api, progress, options.verify, options.skipExisting);
+        FileUpload upload = new FileUpload(api, progress, options.verify, options.skipExisting, owners);
         Path path = Path.of(source);
         if (Files.isDirectory(path)) {
             boolean contentsOnly = source.equals(".") || source.endsWith("/.");

@@ -11,6 +11,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
@@ -20,7 +21,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
+import java.util.Base64;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 
 /**
@@ -53,29 +56,42 @@ public final class Download {
         throw RemoteFiles.notFound(path);
     }
 
-    /** Fetches everything in a directory. Failures of single files are recorded in the {@link Transfers}. */
-    public void toDirectory(RemotePath source, Path target, Transfers transfers, boolean skipExisting)
+    /** Fetches everything in a directory, small files with its listing. Failures of single files are recorded in the {@link Transfers}. */
+    public void toDirectory(
+            RemotePath source, Path target, Transfers transfers, LocalOwners owners, boolean skipExisting)
             throws IOException {
-        try (LocalTree tree = new LocalTree(source, target, transfers, UnaryOperator.identity())) {
-            remote.forEach(source.directory(), true, json -> {
+        // Files that exist will probably be skipped, so their contents are not asked for. The last file of a page
+        // stands for the next page.
+        AtomicBoolean wantsContents = new AtomicBoolean(!skipExisting);
+        try (LocalTree tree = new LocalTree(source, target, transfers, owners, UnaryOperator.identity())) {
+            remote.forEachWithContents(source.directory(), wantsContents::get, json -> {
                 RemoteFiles.Entry entry = RemoteFiles.Entry.of(json);
+                String shown = tree.show(entry.key());
                 if (entry.isFifoOrSocket()) {
-                    transfers.addLeftOut(tree.show(entry.key()), "is neither a file, a directory nor a symbolic link");
+                    transfers.addLeftOut(shown, "is neither a file, a directory nor a symbolic link");
                     return;
                 }
+                owners.checkListed(json, shown);
                 tree.place(entry).ifPresent(file -> {
+                    wantsContents.set(!skipExisting || !Files.exists(file, LinkOption.NOFOLLOW_LINKS));
                     progress.expect(entry.size());
-                    transfers.submit(
-                            tree.show(entry.key()),
-                            () -> fetch(source.withKey(entry.key()), entry, file, transfers, skipExisting));
+                    Source listed = new Source(
+                            source.withKey(entry.key()),
+                            entry,
+                            json.path("content").textValue());
+                    transfers.submit(shown, () -> fetch(listed, file, transfers, owners, skipExisting));
                 });
             });
             tree.finish();
         }
     }
 
-    private void fetch(RemotePath path, RemoteFiles.Entry entry, Path target, Transfers transfers, boolean skipExisting)
+    /** @param content in base64, if it came with the listing; else null */
+    private record Source(RemotePath path, RemoteFiles.Entry entry, String content) {}
+
+    private void fetch(Source source, Path target, Transfers transfers, LocalOwners owners, boolean skipExisting)
             throws IOException {
+        RemoteFiles.Entry entry = source.entry;
         if (skipExisting
                 && Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS)
                 && LocalFile.hasContentOf(target, entry, verify)) {
@@ -84,15 +100,15 @@ public final class Download {
             return;
         }
         try {
-            toFile(path, entry, target);
+            toFile(source, target, owners);
             transfers.addDone(entry.size());
         } catch (Failure e) {
             if (e.exitCode() != ExitCode.CONFLICT) {
                 throw e;
             }
             // The file was replaced after the directory was listed.
-            RemoteFiles.Entry current = find(path);
-            toFile(path, current, target);
+            RemoteFiles.Entry current = find(source.path);
+            toFile(source.path, current, target, owners);
             transfers.addDone(current.size());
         }
     }
@@ -107,7 +123,12 @@ public final class Download {
     }
 
     /** Fetches a file into a temporary one, which then replaces the target in a single step. */
-    public void toFile(RemotePath source, RemoteFiles.Entry entry, Path target) throws IOException {
+    public void toFile(RemotePath source, RemoteFiles.Entry entry, Path target, LocalOwners owners) throws IOException {
+        toFile(new Source(source, entry, null), target, owners);
+    }
+
+    private void toFile(Source source, Path target, LocalOwners owners) throws IOException {
+        RemoteFiles.Entry entry = source.entry;
         Path absolute = target.toAbsolutePath();
         if (entry.isLink() ? Files.isDirectory(absolute, LinkOption.NOFOLLOW_LINKS) : Files.isDirectory(absolute)) {
             throw new FileAlreadyExistsException(target.toString(), null, "there is a directory of this name");
@@ -119,18 +140,19 @@ public final class Download {
         try {
             if (entry.isLink()) {
                 ByteArrayOutputStream text = new ByteArrayOutputStream();
-                toStream(source, entry, text);
+                copy(source, Channels.newChannel(text)::write);
                 LocalFile.createLink(part, text.toString(StandardCharsets.UTF_8), entry.metadata());
+                owners.restore(part, entry.ownership(), target, () -> {});
             } else {
                 try (FileChannel out =
                         FileChannel.open(part, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-                    copy(source, entry, bytes -> {
+                    copy(source, bytes -> {
                         while (bytes.hasRemaining()) {
                             out.write(bytes);
                         }
                     });
                 }
-                LocalFile.restore(part, entry.metadata(), false);
+                owners.restore(part, entry.ownership(), target, () -> LocalFile.restore(part, entry.metadata(), false));
             }
             Files.move(part, absolute, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
         } finally {
@@ -142,7 +164,7 @@ public final class Download {
     /** Writes a file's content to a stream. */
     public void toStream(RemotePath source, RemoteFiles.Entry entry, OutputStream out) throws IOException {
         byte[] buffer = new byte[16 * 1024];
-        copy(source, entry, bytes -> {
+        copy(new Source(source, entry, null), bytes -> {
             while (bytes.hasRemaining()) {
                 int n = Math.min(buffer.length, bytes.remaining());
                 bytes.get(buffer, 0, n);
@@ -152,8 +174,17 @@ public final class Download {
         out.flush();
     }
 
-    private void copy(RemotePath source, RemoteFiles.Entry entry, SinkSubscriber.Sink sink) throws IOException {
+    private void copy(Source source, SinkSubscriber.Sink sink) throws IOException {
         Receiver receiver = new Receiver(sink);
+        if (source.content == null) {
+            receive(source.path, source.entry, receiver);
+        } else {
+            receiver.receive(ByteBuffer.wrap(Base64.getDecoder().decode(source.content)));
+        }
+        check(source.path, source.entry, receiver);
+    }
+
+    private void receive(RemotePath source, RemoteFiles.Entry entry, Receiver receiver) {
         try {
             api.call(
                     () -> {
@@ -180,6 +211,9 @@ public final class Download {
                 default -> throw e;
             }
         }
+    }
+
+    private void check(RemotePath source, RemoteFiles.Entry entry, Receiver receiver) {
         if (receiver.received != entry.size()) {
             throw Failure.of(
                     ExitCode.FAILED,

@@ -24,6 +24,7 @@ public final class FileUpload {
 
     private final ApiClient api;
     private final Progress progress;
+    private final OwnershipUpload owners;
     private final boolean verify;
     private final boolean skipExisting;
 
@@ -31,7 +32,8 @@ public final class FileUpload {
      * @param verify whether to send the SHA-256, which the server compares and keeps
      * @param skipExisting whether to leave out files that are stored already
      */
-    public FileUpload(ApiClient api, Progress progress, boolean verify, boolean skipExisting) {
+    public FileUpload(ApiClient api, Progress progress, boolean verify, boolean skipExisting, OwnershipUpload owners) {
+        this.owners = owners;
         this.api = api;
         this.progress = progress;
         this.verify = verify;
@@ -42,7 +44,7 @@ public final class FileUpload {
     public Optional<JsonNode> put(Path source, RemotePath target) throws IOException {
         for (int attempt = 1; ; attempt++) {
             LocalFile before = LocalFile.of(source);
-            if (skipExisting && isStored(source, target)) {
+            if (skipExisting && isStored(source, new RemoteFiles(api).find(target))) {
                 return Optional.empty();
             }
             Optional<JsonNode> entry = send(source, before, target);
@@ -60,8 +62,20 @@ public final class FileUpload {
         }
     }
 
-    private boolean isStored(Path source, RemotePath target) throws IOException {
-        Optional<JsonNode> entry = new RemoteFiles(api).find(target);
+    OwnershipUpload owners() {
+        return owners;
+    }
+
+    boolean verifies() {
+        return verify;
+    }
+
+    boolean skipsExisting() {
+        return skipExisting;
+    }
+
+    /** Whether a file is left out because it is stored already. @param entry at its target */
+    boolean isStored(Path source, Optional<JsonNode> entry) throws IOException {
         return entry.isPresent() && LocalFile.hasContentOf(source, RemoteFiles.Entry.of(entry.get()), verify);
     }
 
@@ -77,7 +91,7 @@ public final class FileUpload {
         }
         FileBody body = new FileBody(source, before.size());
         try {
-            return Optional.of(api.send(request.body(body)));
+            return Optional.of(owners.send(request.body(body), source, false));
         } catch (FileChangedException e) {
             return Optional.empty();
         } catch (Failure e) {

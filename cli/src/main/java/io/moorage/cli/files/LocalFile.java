@@ -5,6 +5,7 @@ import io.moorage.protocol.Hashes;
 import io.moorage.protocol.PosixMetadata;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -47,8 +48,12 @@ record LocalFile(long size, Instant mtime, int mode) {
 
     /** Adds the time and permissions to a PUT. */
     ApiRequest describeIn(ApiRequest put) {
+        return withMetadata(put, metadata());
+    }
+
+    static ApiRequest withMetadata(ApiRequest put, Map<String, String> metadata) {
         ApiRequest request = put;
-        for (Map.Entry<String, String> item : metadata().entrySet()) {
+        for (Map.Entry<String, String> item : metadata.entrySet()) {
             request = request.header("X-Moorage-Meta-" + item.getKey(), item.getValue());
         }
         return request;
@@ -87,6 +92,17 @@ record LocalFile(long size, Instant mtime, int mode) {
             Files.setLastModifiedTime(path, FileTime.from(mtime.get()));
         }
         setMode(path, PosixMetadata.mode(metadata, isDirectory), 0);
+    }
+
+    static byte[] linkTarget(Path link) throws IOException {
+        return Files.readSymbolicLink(link).toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Returns the metadata that make an entry a symbolic link with the time of this one. */
+    static Map<String, String> linkMetadata(Path link) throws IOException {
+        Instant time =
+                Files.getLastModifiedTime(link, LinkOption.NOFOLLOW_LINKS).toInstant();
+        return Map.of(PosixMetadata.MTIME, time.toString(), PosixMetadata.SYMLINK, "true");
     }
 
     /** Creates a symbolic link with the time in an entry's metadata. Never touches what it points to. */

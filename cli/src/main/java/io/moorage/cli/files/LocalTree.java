@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * that need the same path, the first one gets it. Symbolic links below the top directory are never followed. Not thread-safe.
  *
  * <p>Keys must come in listing order, in which a directory's own entry precedes its contents, and these are contiguous. So only the
- * directories of the present key are open. A closed directory gets its mode and time after its files have arrived, because writing
+ * directories of the present key are open. A closed directory gets its owner, mode and time after its files have arrived, because writing
  * them changes the time, and the mode may forbid it.
  */
 @NullMarked
@@ -34,6 +34,7 @@ final class LocalTree implements AutoCloseable {
 
     private final RemotePath source;
     private final Transfers transfers;
+    private final LocalOwners owners;
     private final UnaryOperator<String> spelling;
     /** Whether the target has other contents and another name than the source, as a home directory has. */
     private final boolean isTopInUse;
@@ -48,6 +49,7 @@ final class LocalTree implements AutoCloseable {
         private final Path path;
         private final TakenNames names;
         private Map<String, String> metadata = Map.of();
+        private Optional<Ownership> ownership = Optional.empty();
         /** Why nothing can be written into it. */
         private @Nullable Failure refusal;
 
@@ -72,7 +74,9 @@ final class LocalTree implements AutoCloseable {
      *
      * @param spelling see {@link TakenNames}
      */
-    LocalTree(RemotePath source, Path target, Transfers transfers, UnaryOperator<String> spelling) throws IOException {
+    LocalTree(RemotePath source, Path target, Transfers transfers, LocalOwners owners, UnaryOperator<String> spelling)
+            throws IOException {
+        this.owners = owners;
         this.source = source.directory();
         this.transfers = transfers;
         this.spelling = spelling;
@@ -118,7 +122,7 @@ final class LocalTree implements AutoCloseable {
         if (refusal != null) {
             transfers.addFailure(show(key), refusal);
         } else if (key.equals(directory.key)) {
-            transfers.run(show(key), () -> prepare(directory, entry.metadata()));
+            transfers.run(show(key), () -> prepare(directory, entry));
         } else {
             try {
                 return Optional.of(take(directory, key.substring(directory.key.length()), false));
@@ -205,8 +209,13 @@ final class LocalTree implements AutoCloseable {
         }
     }
 
-    private void prepare(Directory directory, Map<String, String> metadata) throws IOException {
-        boolean keepsItsMode = isTopInUse && open.size() == 1 && !LocalFile.hasModeOf(directory.path, metadata);
+    private void prepare(Directory directory, RemoteFiles.Entry entry) throws IOException {
+        Map<String, String> metadata = entry.metadata();
+        boolean keepsItsOwner = isTopInUse && open.size() == 1;
+        if (!keepsItsOwner) {
+            directory.ownership = entry.ownership();
+        }
+        boolean keepsItsMode = keepsItsOwner && !LocalFile.hasModeOf(directory.path, metadata);
         if (!keepsItsMode) {
             LocalFile.unlock(directory.path, metadata);
             directory.metadata = metadata;
@@ -227,7 +236,8 @@ final class LocalTree implements AutoCloseable {
     private void restoreClosed() {
         transfers.awaitAll();
         for (Directory each : closed) {
-            transfers.run(show(each.key), () -> LocalFile.restore(each.path, each.metadata, true));
+            Transfers.Task setMode = () -> LocalFile.restore(each.path, each.metadata, true);
+            transfers.run(show(each.key), () -> owners.restore(each.path, each.ownership, each.path, setMode));
         }
         closed.clear();
     }

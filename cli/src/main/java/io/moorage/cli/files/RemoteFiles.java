@@ -4,15 +4,21 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.JsonText;
 import io.moorage.cli.rest.ApiClient;
+import io.moorage.cli.rest.ApiRequest;
+import io.moorage.cli.rest.SinkSubscriber;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.PosixMetadata;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.channels.Channels;
 import java.util.Base64;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 
 /** Looks up files and directories in volumes. */
 public final class RemoteFiles {
@@ -23,6 +29,7 @@ public final class RemoteFiles {
      * @param metadata with the mode and time that mounts show, if the volume is mountable
      * @param sha256 digest of the content, if the server has it
      * @param type in a mountable volume: file, directory, symlink, fifo or socket. Otherwise ""
+     * @param ownership empty if the volume is not mountable
      */
     public record Entry(
             String key,
@@ -31,7 +38,8 @@ public final class RemoteFiles {
             String etag,
             Map<String, String> metadata,
             Optional<byte[]> sha256,
-            String type) {
+            String type,
+            Optional<Ownership> ownership) {
 
         /** Of a volume that is not mountable. */
         public Entry(
@@ -41,7 +49,7 @@ public final class RemoteFiles {
                 String etag,
                 Map<String, String> metadata,
                 Optional<byte[]> sha256) {
-            this(key, isDirectory, size, etag, metadata, sha256, "");
+            this(key, isDirectory, size, etag, metadata, sha256, "", Optional.empty());
         }
 
         boolean isLink() {
@@ -81,7 +89,8 @@ public final class RemoteFiles {
                     digest.isEmpty()
                             ? Optional.empty()
                             : Optional.of(Base64.getDecoder().decode(digest)),
-                    posix.path("type").asText());
+                    posix.path("type").asText(),
+                    Ownership.of(json));
         }
     }
 
@@ -90,6 +99,9 @@ public final class RemoteFiles {
     public interface Visitor {
         void visit(JsonNode entry) throws IOException;
     }
+
+    /** So many files of 4 KiB fill a page. */
+    private static final int PAGE_WITH_CONTENTS = 256;
 
     private final ApiClient api;
 
@@ -121,17 +133,17 @@ public final class RemoteFiles {
         return true;
     }
 
-    /** Whether a volume is mountable. False also if the user may not see its settings. */
-    boolean isMountable(String volume) {
+    /** Whether a volume is mountable. Empty if the user may not see its settings. */
+    Optional<Boolean> isMountable(String volume) {
         try {
-            return api.get("/storage/volumes/" + PercentCoding.encodePath(volume))
+            return Optional.of(api.get("/storage/volumes/" + PercentCoding.encodePath(volume))
                     .path("mountable")
-                    .asBoolean();
+                    .asBoolean());
         } catch (Failure e) {
             if (e.exitCode() == ExitCode.UNAVAILABLE) {
                 throw e;
             }
-            return false;
+            return Optional.empty();
         }
     }
 
@@ -158,6 +170,35 @@ public final class RemoteFiles {
         JsonNode page;
         do {
             page = api.get(base + PercentCoding.encode(after));
+            visitInOrder(page, visitor);
+            after = page.path("next").asText();
+        } while (page.path("truncated").asBoolean());
+    }
+
+    /**
+     * Visits everything below a directory in the order of the keys. Small files may have their {@code content}; API servers of earlier
+     * releases ignore the request for it.
+     *
+     * @param wantsContents asked before each page
+     */
+    void forEachWithContents(RemotePath directory, BooleanSupplier wantsContents, Visitor visitor) throws IOException {
+        String after = "";
+        JsonNode page;
+        do {
+            String url = directory
+                    .directory()
+                    .url(
+                            "recursive=true",
+                            "contents=" + wantsContents.getAsBoolean(),
+                            "limit=" + PAGE_WITH_CONTENTS,
+                            "startAfter=" + PercentCoding.encode(after));
+            ByteArrayOutputStream body = new ByteArrayOutputStream();
+            // Unlike ApiClient.get, this counts arriving bytes as progress: under a rate limit a page can take minutes.
+            api.call(() -> ApiRequest.of("GET", url), (response, activity) -> {
+                body.reset();
+                return new SinkSubscriber(Channels.newChannel(body)::write, activity);
+            });
+            page = JsonText.parse(body.toByteArray());
             visitInOrder(page, visitor);
             after = page.path("next").asText();
         } while (page.path("truncated").asBoolean());

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -23,7 +24,10 @@ import java.util.function.Consumer;
  * Thread-safe.
  */
 public final class Transfers implements AutoCloseable {
-    private static final int QUEUED_PER_JOB = 4;
+    /** Two pages of a listing with contents, so that the next page arrives while files are written. */
+    private static final int CAPACITY = 512;
+
+    private static final int MAX_BATCHES = 8;
     private static final int MAX_FAILURES_IN_JSON = 1000;
 
     @FunctionalInterface
@@ -31,14 +35,18 @@ public final class Transfers implements AutoCloseable {
         void run() throws IOException;
     }
 
+    private record Loss(String what, String reason) {}
+
+    private record Affected(long count, String firstPath) {}
+
     private final Consumer<String> warn;
     private final ExecutorService executor;
-    private final int capacity;
     /** Transfers that may be queued or running. */
     private final Semaphore permits;
 
     private final AtomicReference<Failure> fatal = new AtomicReference<>();
     private final List<Map<String, Object>> failures = new ArrayList<>();
+    private final Map<Loss, Affected> notCarried = new LinkedHashMap<>();
     private long files;
     private long bytes;
     private long skipped;
@@ -53,15 +61,23 @@ public final class Transfers implements AutoCloseable {
     public Transfers(int jobs, Consumer<String> warn) {
         this.warn = warn;
         this.executor = Executors.newFixedThreadPool(jobs);
-        this.capacity = jobs * QUEUED_PER_JOB;
-        this.permits = new Semaphore(capacity);
+        this.permits = new Semaphore(CAPACITY);
     }
 
     /** Queues a transfer; blocks while the queue is full. @throws Failure if an earlier failure ended the command */
     void submit(String path, Task task) {
-        acquire(1);
+        submit(path, 1, task);
+    }
+
+    /** Like {@link #submit}, for a batch. At most 8 are queued or running, because each takes a few MiB. */
+    void submitBatch(String path, Task task) {
+        submit(path, CAPACITY / MAX_BATCHES, task);
+    }
+
+    private void submit(String path, int weight, Task task) {
+        acquire(weight);
         if (fatal.get() != null) {
-            permits.release();
+            permits.release(weight);
             throw fatal.get();
         }
         executor.execute(() -> {
@@ -69,16 +85,24 @@ public final class Transfers implements AutoCloseable {
                 if (fatal.get() == null) {
                     run(path, task);
                 }
+            } catch (Error e) {
+                // Otherwise only this thread would end, and the command would succeed without these files.
+                fatal.compareAndSet(null, Failure.of(ExitCode.FAILED, path + ": " + e, e));
             } finally {
-                permits.release();
+                permits.release(weight);
             }
         });
     }
 
     /** Waits for all queued transfers. @throws Failure if a failure ended the command */
     void awaitAll() {
-        acquire(capacity);
-        permits.release(capacity);
+        acquire(CAPACITY);
+        permits.release(CAPACITY);
+        checkNotEnded();
+    }
+
+    /** @throws Failure if a failure ended the command */
+    void checkNotEnded() {
         if (fatal.get() != null) {
             throw fatal.get();
         }
@@ -108,7 +132,8 @@ public final class Transfers implements AutoCloseable {
                 || failure.exitCode() == ExitCode.NO_SPACE
                 || failure.problem().equals("volume-not-found")) {
             fatal.compareAndSet(null, failure);
-        } else {
+        } else if (fatal.get() == null) {
+            // After a fatal failure the other transfers are interrupted, which says nothing about their files.
             addFailure(path, failure);
         }
     }
@@ -128,6 +153,21 @@ public final class Transfers implements AutoCloseable {
     synchronized void addLeftOut(String path, String reason) {
         leftOut++;
         warn.accept(path + " " + reason + " and is left out");
+    }
+
+    /** Records a file that was transferred without some of its properties. @param what a plural, such as "owners" */
+    synchronized void addNotCarried(String what, String reason, String path) {
+        notCarried.merge(
+                new Loss(what, reason),
+                new Affected(1, path),
+                (former, one) -> new Affected(former.count + 1, former.firstPath));
+    }
+
+    /** Prints one warning for each kind of property that was not carried, and each reason. */
+    public synchronized void warnOfNotCarried() {
+        notCarried.forEach((loss, affected) -> warn.accept(loss.what + " were not carried for " + affected.firstPath
+                + (affected.count > 1 ? " and " + (affected.count - 1) + " more" : "") + ": " + loss.reason
+                + "; --no-owners transfers without them"));
     }
 
     /** Records a file that was not transferred. */
@@ -179,6 +219,10 @@ public final class Transfers implements AutoCloseable {
         json.put("leftOut", leftOut);
         json.put("failed", failed);
         json.put("failures", List.copyOf(failures));
+        List<Map<String, Object>> losses = new ArrayList<>();
+        notCarried.forEach((loss, affected) -> losses.add(new TreeMap<>(Map.of(
+                "what", loss.what, "reason", loss.reason, "count", affected.count, "firstPath", affected.firstPath))));
+        json.put("notCarried", losses);
         json.put("seconds", time.toMillis() / 1000.0);
         return json;
     }

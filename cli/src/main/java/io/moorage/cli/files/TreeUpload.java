@@ -3,16 +3,14 @@ package io.moorage.cli.files;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.files.BatchUpload.Kind;
 import io.moorage.cli.rest.ApiClient;
 import io.moorage.cli.rest.ApiRequest;
 import io.moorage.cli.rest.RequestBody;
-import io.moorage.protocol.PosixMetadata;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -26,7 +24,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Stores a directory tree. Each directory gets an entry with its mode and time, except the top of a volume, which has no key.
+ * Stores a directory tree, its small files in batches. Each directory gets an entry with its mode and time, except the top of a volume,
+ * which has no key.
  */
 public final class TreeUpload {
     /** Directories that wait for the transfers, at most. */
@@ -55,9 +54,10 @@ public final class TreeUpload {
                 followLinks ? EnumSet.of(FileVisitOption.FOLLOW_LINKS) : EnumSet.noneOf(FileVisitOption.class);
         Files.walkFileTree(root, options, Integer.MAX_VALUE, new SizeVisitor());
         UploadVisitor visitor =
-                new UploadVisitor(root, target.directory(), new RemoteFiles(api).isMountable(target.volume()));
+                new UploadVisitor(root, target.directory(), upload.owners().isMountable());
         Files.walkFileTree(root, options, Integer.MAX_VALUE, visitor);
         visitor.storeFinished();
+        visitor.batches.flush();
         transfers.awaitAll();
     }
 
@@ -85,6 +85,7 @@ public final class TreeUpload {
         private final RemotePath target;
 
         private final boolean isMountable;
+        private final BatchUpload batches;
 
         /** Directories of a mountable volume that wait for their contents, the deepest first. */
         private final Map<Integer, List<Path>> finished = new TreeMap<>(Comparator.reverseOrder());
@@ -95,14 +96,15 @@ public final class TreeUpload {
             this.isMountable = isMountable;
             this.root = root;
             this.target = target;
+            this.batches = new BatchUpload(api, upload, progress, transfers, target);
         }
 
         @Override
         public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
             if (attributes.isRegularFile()) {
-                transfers.submit(file.toString(), () -> store(file, remotePath(file)));
+                add(Kind.FILE, file, attributes.size());
             } else if (attributes.isSymbolicLink() && isMountable && !followLinks) {
-                transfers.submit(file.toString(), () -> storeLink(file));
+                add(Kind.LINK, file, attributes.size());
             } else if (attributes.isSymbolicLink()) {
                 transfers.addLeftOut(
                         file.toString(),
@@ -113,6 +115,24 @@ public final class TreeUpload {
                 transfers.addLeftOut(file.toString(), "is neither a file nor a directory");
             }
             return FileVisitResult.CONTINUE;
+        }
+
+        private void add(Kind kind, Path source, long size) {
+            RemotePath path;
+            try {
+                path = kind == Kind.DIRECTORY ? remotePath(source).directory() : remotePath(source);
+            } catch (Failure e) {
+                transfers.addFailure(source.toString(), e);
+                return;
+            }
+            Transfers.Task alone = switch (kind) {
+                case FILE -> () -> store(source, path);
+                case LINK -> () -> storeLink(source, path);
+                case DIRECTORY ->
+                    () -> upload.owners()
+                            .send(LocalFile.of(source).describeIn(ApiRequest.of("PUT", path.url())), source, false);
+            };
+            batches.add(new BatchUpload.Item(kind, source, path, alone), size);
         }
 
         private void store(Path file, RemotePath path) throws IOException {
@@ -153,6 +173,7 @@ public final class TreeUpload {
         /** Each new name changes the time of its directory in a mountable volume, so a directory is stored after all that is in it. */
         void storeFinished() {
             for (List<Path> level : finished.values()) {
+                batches.flush();
                 transfers.awaitAll();
                 level.forEach(this::storeDirectory);
             }
@@ -160,25 +181,15 @@ public final class TreeUpload {
         }
 
         private void storeDirectory(Path directory) {
-            boolean isRoot = directory.equals(root);
-            if (!(isRoot && target.isVolume())) {
-                transfers.submit(directory.toString(), () -> {
-                    RemotePath path = isRoot ? target : remotePath(directory).directory();
-                    api.send(LocalFile.of(directory).describeIn(ApiRequest.of("PUT", path.url())));
-                });
+            if (!(directory.equals(root) && target.isVolume())) {
+                add(Kind.DIRECTORY, directory, 0);
             }
         }
 
-        private void storeLink(Path link) throws IOException {
-            byte[] text = Files.readSymbolicLink(link).toString().getBytes(StandardCharsets.UTF_8);
-            LocalFile described = new LocalFile(
-                    text.length,
-                    Files.getLastModifiedTime(link, LinkOption.NOFOLLOW_LINKS).toInstant(),
-                    -1);
-            api.send(described
-                    .describeIn(ApiRequest.of("PUT", remotePath(link).url()))
-                    .header("X-Moorage-Meta-" + PosixMetadata.SYMLINK, "true")
-                    .body(RequestBody.of(text)));
+        private void storeLink(Path link, RemotePath path) throws IOException {
+            byte[] text = LocalFile.linkTarget(link);
+            ApiRequest put = LocalFile.withMetadata(ApiRequest.of("PUT", path.url()), LocalFile.linkMetadata(link));
+            upload.owners().send(put.body(RequestBody.of(text)), link, true);
             transfers.addDone(text.length);
         }
 

@@ -42,7 +42,8 @@ class LocalTreeTest {
         Map<String, Path> paths = new TreeMap<>();
         Map<String, String> metadata = Map.of("mode", "0750", "mtime", TIME.toString());
         try (Transfers transfers = new Transfers(1, warnings::add);
-                LocalTree tree = new LocalTree(new RemotePath("v", "top/"), target, transfers, spelling)) {
+                LocalTree tree = new LocalTree(
+                        new RemotePath("v", "top/"), target, transfers, new LocalOwners(transfers, true), spelling)) {
             for (String key : keys.stream().sorted(StoreLimits.KEY_ORDER).toList()) {
                 tree.place(new RemoteFiles.Entry("top/" + key, key.endsWith("/"), 0, "", metadata, Optional.empty()))
                         .ifPresent(path -> paths.put(key, path));

@@ -1,15 +1,21 @@
 package io.moorage.it.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
 import io.moorage.cli.Console;
+import io.moorage.cli.ExitCode;
 import io.moorage.cli.MoorageCommand;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
+import io.moorage.it.MountCalls;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
 import io.moorage.protocol.FileModes;
@@ -22,6 +28,12 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -30,6 +42,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -40,6 +53,8 @@ import org.junit.jupiter.api.io.TempDir;
 class TreeTransfersTest {
     @TempDir
     Path directory;
+
+    private URI api = S3Fixture.api();
 
     @Test
     void directoriesKeepTheirModesAndTimes() throws Exception {
@@ -130,6 +145,191 @@ class TreeTransfersTest {
         assertThat(directory.resolve("ok.txt")).doesNotExist();
     }
 
+    @Test
+    void smallFilesTravelInBatches() throws Exception {
+        S3Fixture.volume("tree-batches");
+        Path source = smallFiles(300);
+        Files.write(source.resolve("0/large"), TestFiles.content(65_537));
+        Path copy = directory.resolve("copy");
+        try (Proxy proxy = new Proxy(false)) {
+            assertThat(moorage(0, "put", "-r", source.toString(), "tree-batches:"))
+                    .contains("stored 301 files");
+            assertThat(moorage(0, "get", "-r", "tree-batches:source", copy.toString()))
+                    .contains("fetched 301 files");
+            assertThat(proxy.requests).hasSizeLessThan(15);
+        }
+        assertSameTree(copy, source);
+
+        Files.writeString(source.resolve("0/0"), "changed");
+        Files.writeString(source.resolve("1/new"), "new");
+        try (Proxy proxy = new Proxy(false)) {
+            assertThat(moorage(0, "put", "-r", "--skip-existing", source.toString(), "tree-batches:"))
+                    .contains("stored 2 files,", "300 were there already");
+            assertThat(proxy.requests).hasSizeLessThan(25);
+        }
+        assertThat(moorage(0, "get", "-r", "--skip-existing", "tree-batches:source", copy.toString()))
+                .contains("fetched 2 files,", "300 were there already");
+        assertSameTree(copy, source);
+    }
+
+    @Test
+    void serversWithoutBatchesGetSingleCalls() throws Exception {
+        S3Fixture.volume("tree-former");
+        Path source = smallFiles(12);
+        Path copy = directory.resolve("copy");
+        try (Proxy proxy = new Proxy(true)) {
+            moorage(0, "put", "-r", source.toString(), "tree-former:");
+            moorage(0, "get", "-r", "tree-former:source", copy.toString());
+            assertThat(proxy.requests).containsOnlyOnce("POST /storage/volumes/tree-former/batch");
+        }
+        assertSameTree(copy, source);
+    }
+
+    @Test
+    void aRefusedFileDoesNotStopItsBatch() throws Exception {
+        S3Fixture.volume("tree-refused");
+        Path source = smallFiles(3);
+        Files.writeString(source.resolve("a\tb"), "");
+        assertThat(moorage(2, "put", "-r", source.toString(), "tree-refused:"))
+                .contains("control character", "stored 3 files", "1 FAILED");
+    }
+
+    @Test
+    void filesThatAnExclusiveMountOrAQuotaRefusesAreReported() throws Exception {
+        VolumeStore volume = S3Fixture.volume("tree-held");
+        moorage(0, "volume", "set", "tree-held", "--mountable");
+        volume.makeDirectory("source/1/", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+        new MountCalls(api, TestUsers.ADMIN, "tree-held", "source/1/").openExclusive("pod shop/db-0");
+        Path source = smallFiles(12);
+        assertThat(moorage(ExitCode.CONFLICT.number(), "put", "-r", source.toString(), "tree-held:"))
+                .contains(source + "/1/1: ", source + "/1/11: ", "pod shop/db-0", "stored 10 files", "3 FAILED");
+
+        S3Fixture.volume("tree-quota");
+        moorage(0, "volume", "set", "tree-quota", "--quota-entries", "5");
+        assertThat(moorage(ExitCode.NO_SPACE.number(), "put", "-r", source.toString(), "tree-quota:"))
+                .contains("quota");
+    }
+
+    @Test
+    void ownersAndAttributesGoUpAndComeBack() throws Exception {
+        assumeTrue(Files.getAttribute(directory, "unix:uid").equals(0), "only root may give files away");
+        assumeTrue(Files.getFileStore(directory).supportsFileAttributeView("user"));
+        Path source = smallFiles(1);
+        Files.write(source.resolve("large"), TestFiles.content(100_000));
+        Files.createSymbolicLink(source.resolve("link"), Path.of("large"));
+        List<String> names = List.of("", "0/", "0/0", "large", "link");
+        for (String name : names) {
+            Path path = source.resolve(name);
+            Files.setAttribute(path, "unix:uid", 1000 + names.indexOf(name), NOFOLLOW_LINKS);
+            Files.setAttribute(path, "unix:gid", -2, NOFOLLOW_LINKS);
+            if (!name.equals("link")) {
+                Files.setAttribute(path, "user:by 100%", new byte[] {0, -1, (byte) name.length()});
+            }
+        }
+        VolumeStore volume = S3Fixture.volume("tree-owners");
+        assertThat(moorage(0, "put", "-r", source.toString(), "tree-owners:plain", "--json"))
+                .contains(
+                        "owners were not carried",
+                        "extended attributes were not carried",
+                        "not mountable",
+                        "firstPath");
+        assertThat(moorage(0, "put", "-r", "--no-owners", source.toString(), "tree-owners:plain"))
+                .doesNotContain("carried");
+
+        moorage(0, "volume", "set", "tree-owners", "--mountable");
+        assertThat(moorage(0, "put", "-r", source.toString(), "tree-owners:")).doesNotContain("carried");
+        Path copy = directory.resolve("copy");
+        assertThat(moorage(0, "get", "-r", "tree-owners:source", copy.toString()))
+                .doesNotContain("carried");
+        for (String name : names) {
+            PosixFields fields = volume.stat("source/" + name, CallOptions.DEFAULT)
+                    .orElseThrow()
+                    .getPosix();
+            assertThat(fields.getUid()).isEqualTo(1000 + names.indexOf(name));
+            assertThat(Files.readAttributes(copy.resolve(name), "unix:uid,gid,mode", NOFOLLOW_LINKS))
+                    .isEqualTo(Map.of("uid", fields.getUid(), "gid", -2, "mode", fields.getMode()))
+                    .isEqualTo(Files.readAttributes(source.resolve(name), "unix:uid,gid,mode", NOFOLLOW_LINKS));
+            if (!name.equals("link")) {
+                assertThat(fields.getAttributes(0).getName()).isEqualTo("user.by 100%");
+                assertThat(Files.getAttribute(copy.resolve(name), "user:by 100%"))
+                        .isEqualTo(new byte[] {0, -1, (byte) name.length()});
+            }
+        }
+        assertSameTree(copy, source);
+
+        moorage(0, "get", "-r", "tree-owners:source", directory.toString());
+        assertThat(Files.getAttribute(directory, "unix:uid"))
+                .as("a target that is in use")
+                .isEqualTo(0);
+        moorage(0, "get", "-r", "--no-owners", "tree-owners:source", directory + "/mine");
+        assertThat(Files.getAttribute(directory.resolve("mine/large"), "unix:uid"))
+                .isEqualTo(0);
+    }
+
+    /** Creates files of 0, 1, 2... bytes in up to ten directories. */
+    private Path smallFiles(int count) throws IOException {
+        Path source = directory.resolve("source");
+        for (int i = 0; i < count; i++) {
+            Files.write(Files.createDirectories(source.resolve("" + i % 10)).resolve("" + i), TestFiles.content(i));
+        }
+        return source;
+    }
+
+    private static void assertSameTree(Path copy, Path source) throws IOException {
+        assertThat(describe(copy)).isEqualTo(describe(source));
+        for (String name : describe(source).keySet()) {
+            if (Files.isRegularFile(source.resolve(name))) {
+                assertThat(copy.resolve(name)).hasSameBinaryContentAs(source.resolve(name));
+            }
+        }
+    }
+
+    /** Stands between the commands and the API server until it is closed, and records the requests. */
+    private final class Proxy implements AutoCloseable {
+        private final List<String> requests = new CopyOnWriteArrayList<>();
+        private final HttpClient client =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        private final HttpServer server;
+
+        /** @param hidesBatches whether to behave like a server that knows neither batches nor listings with contents */
+        Proxy(boolean hidesBatches) throws IOException {
+            server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+            server.createContext("/", exchange -> {
+                String target = exchange.getRequestURI().toString();
+                requests.add(exchange.getRequestMethod() + " " + target);
+                forward(
+                        exchange,
+                        hidesBatches ? target.replace("/batch", "/none").replace("contents=", "none=") : target);
+            });
+            server.start();
+            api = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
+        }
+
+        private void forward(HttpExchange exchange, String target) throws IOException {
+            HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(S3Fixture.api() + target))
+                    .method(
+                            exchange.getRequestMethod(),
+                            HttpRequest.BodyPublishers.ofByteArray(
+                                    exchange.getRequestBody().readAllBytes()));
+            exchange.getRequestHeaders().forEach((name, values) -> {
+                if (name.matches("(?i)authorization|content-type|x-.*|repr-digest|if-match")) {
+                    request.header(name, values.get(0));
+                }
+            });
+            HttpResponse<byte[]> response = client.sendAsync(request.build(), HttpResponse.BodyHandlers.ofByteArray())
+                    .join();
+            exchange.sendResponseHeaders(response.statusCode(), 0);
+            exchange.getResponseBody().write(response.body());
+            exchange.close();
+        }
+
+        @Override
+        public void close() {
+            api = S3Fixture.api();
+            server.stop(0);
+        }
+    }
+
     /** Returns the modes and times of a tree, by path. */
     private static Map<String, Object> describe(Path top) throws IOException {
         Map<String, Object> found = new TreeMap<>();
@@ -147,8 +347,7 @@ class TreeTransfersTest {
         new AccessKey(TestUsers.ADMIN.id(), TestUsers.ADMIN.secret()).write(key);
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream printer = new PrintStream(output, true, UTF_8);
-        Map<String, String> environment =
-                Map.of("MOORAGE_API", S3Fixture.api().toString(), "MOORAGE_CREDENTIALS", key.toString());
+        Map<String, String> environment = Map.of("MOORAGE_API", api.toString(), "MOORAGE_CREDENTIALS", key.toString());
         int actual = MoorageCommand.run(
                 new Console(InputStream.nullInputStream(), printer, printer, false), environment, arguments);
         assertThat(actual).as(output.toString(UTF_8)).isEqualTo(exitCode);
