@@ -210,10 +210,12 @@ final class FileFields {
      * every key would differ from an older snapshot.
      */
     static boolean isSame(Entry one, Entry other) {
+        if (HardLinks.tagOf(one) != HardLinks.tagOf(other)) {
+            return false;
+        }
         return !one.hasPosix()
                 || !other.hasPosix()
                 || (FileModes.portable(one.getPosix()).equals(FileModes.portable(other.getPosix()))
-                        && HardLinks.tagOf(one) == HardLinks.tagOf(other)
                         && one.getImplied() == other.getImplied());
     }
 }

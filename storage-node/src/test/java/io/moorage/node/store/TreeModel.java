@@ -7,7 +7,11 @@ import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -36,6 +40,9 @@ final class TreeModel {
     }
 
     TreeMap<String, Node> keys = new TreeMap<>();
+
+    /** The regular files that the session keeps without a name. */
+    final TreeMap<Long, Node> unlinked = new TreeMap<>();
 
     /** Until the tree is built, the model has only the bytes of files. */
     boolean isBuilt;
@@ -130,6 +137,38 @@ final class TreeModel {
             keys.put(to + key.substring(from.length()), keys.remove(key).implied(false));
         }
         prune(parent(from));
+    }
+
+    /** Returns the keys of a file. Those with equal ids are hard links. */
+    List<String> namesOf(long id) {
+        return keys.keySet().stream()
+                .filter(key -> id != 0 && keys.get(key).id == id && !key.contains("//"))
+                .toList();
+    }
+
+    boolean isLinked(String key) {
+        return keys.containsKey(key) && namesOf(keys.get(key).id).size() > 1;
+    }
+
+    /** Changes all names of a file, or the file without a name. */
+    void change(long id, UnaryOperator<Node> change) {
+        namesOf(id).forEach(key -> keys.put(key, change.apply(keys.get(key))));
+        unlinked.computeIfPresent(id, (each, node) -> change.apply(node));
+    }
+
+    Node file(long id) {
+        return unlinked.containsKey(id) ? unlinked.get(id) : keys.get(namesOf(id).get(0));
+    }
+
+    /** Returns the keys of each file that has several. */
+    static <T> Set<Set<String>> links(Map<String, T> files, ToLongFunction<T> id) {
+        return files.keySet().stream()
+                .filter(key -> id.applyAsLong(files.get(key)) != 0 && !key.contains("//") && !key.endsWith("/"))
+                .collect(Collectors.groupingBy(key -> id.applyAsLong(files.get(key)), Collectors.toSet()))
+                .values()
+                .stream()
+                .filter(names -> names.size() > 1)
+                .collect(Collectors.toSet());
     }
 
     /** Returns the errno of unlink, rmdir, or of replacing a key by a rename. */

@@ -55,6 +55,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Random;
@@ -79,7 +80,6 @@ final class TreeSimulation {
     private static final class Modelled {
         final TreeModel model = new TreeModel();
         final List<Snapshot> snapshots = new ArrayList<>();
-        final TreeMap<Long, ByteString> unlinked = new TreeMap<>();
         final Set<Long> usedIds = new HashSet<>();
 
         /** Were read some steps ago. */
@@ -112,7 +112,9 @@ final class TreeSimulation {
         volume = any(volumes);
         model = volume.model;
         int choice = random.nextInt(100);
-        if (choice < 55 && model.isBuilt) {
+        if (choice < 55 && model.isBuilt && hasLinks() && random.nextInt(5) < 2) {
+            new LinkSimulation(group, random, volume.id, volume.session, model).step();
+        } else if (choice < 55 && model.isBuilt) {
             mountCall(choice);
         } else if (choice < 85) {
             keyCommand(random.nextInt(12));
@@ -199,18 +201,18 @@ final class TreeSimulation {
             changeMode(anyKey(key -> !key.contains("//") && model.keys.get(key).type() != FileModes.LINK, ""));
         } else if (choice < 53) {
             compact();
-        } else if (choice < 54 && !volume.unlinked.isEmpty()) {
+        } else if (choice < 54 && !model.unlinked.isEmpty()) {
             call(
                     MountRequest.newBuilder()
                             .setRelease(ReleaseCall.newBuilder()
-                                    .setFileId(volume.unlinked.pollFirstEntry().getKey())),
+                                    .setFileId(model.unlinked.pollFirstEntry().getKey())),
                     OK);
         } else {
             call(MountRequest.newBuilder().setCloseSession(CloseSessionCall.getDefaultInstance()), OK);
             call(
                     MountRequest.newBuilder().setRenewSession(RenewSessionCall.getDefaultInstance()),
                     MountError.MOUNT_ERROR_SESSION_LOST);
-            volume.unlinked.clear();
+            model.unlinked.clear();
             volume.session = group.openSession(volume.id, SESSION_MS);
         }
     }
@@ -237,11 +239,11 @@ final class TreeSimulation {
 
     private void write() {
         String key = regularFile();
-        if (key.isEmpty() && volume.unlinked.isEmpty()) {
+        if (key.isEmpty() && model.unlinked.isEmpty()) {
             return;
         }
         WriteCall.Builder write = WriteCall.newBuilder()
-                .setFileId(key.isEmpty() ? volume.unlinked.lastKey() : idOf(key))
+                .setFileId(key.isEmpty() ? model.unlinked.lastKey() : idOf(key))
                 .setAppend(random.nextInt(6) == 0);
         if (random.nextInt(5) == 0) {
             write.setTruncateTo(random.nextInt(150));
@@ -262,11 +264,7 @@ final class TreeSimulation {
             command.getMountBuilder().setContent(content(bytes));
         }
         assertThat(apply(command).getMount().hasFile()).as("%s", command).isTrue();
-        if (key.isEmpty()) {
-            volume.unlinked.compute(write.getFileId(), (id, file) -> TreeModel.written(file, write.build(), bytes));
-        } else {
-            model.keys.compute(key, (each, node) -> node.with(TreeModel.written(node.bytes(), write.build(), bytes)));
-        }
+        model.change(write.getFileId(), node -> node.with(TreeModel.written(node.bytes(), write.build(), bytes)));
     }
 
     private void changeMode(String key) {
@@ -278,8 +276,7 @@ final class TreeSimulation {
                                     .setFileId(idOf(key))
                                     .setFields(PosixChange.newBuilder().setPermissions(permissions))),
                     OK);
-            model.keys.compute(
-                    key, (each, node) -> new Node(node.bytes(), node.type() | permissions, false, node.id()));
+            model.change(idOf(key), node -> new Node(node.bytes(), node.type() | permissions, false, node.id()));
         }
     }
 
@@ -290,8 +287,8 @@ final class TreeSimulation {
 
     private void unlink(String key, long kept) {
         Node removed = model.keys.remove(key);
-        if (kept != 0 && removed.type() == FileModes.REGULAR) {
-            volume.unlinked.put(kept, removed.bytes());
+        if (kept != 0 && removed.type() == FileModes.REGULAR && model.namesOf(kept).isEmpty()) {
+            model.unlinked.put(kept, removed);
         }
     }
 
@@ -320,15 +317,16 @@ final class TreeSimulation {
                 .setToName(toName)
                 .setNoReplace(random.nextInt(6) == 0)
                 .setKeepFileId(open(target));
+        boolean isSameFile = source != null && target != null && idOf(source) == idOf(target);
         MountError expected = OK;
         if (source == null || (target != null && move.getNoReplace())) {
             expected = source == null ? MountError.MOUNT_ERROR_NOT_FOUND : MountError.MOUNT_ERROR_EXISTS;
         } else if (source.endsWith("/") && to.startsWith(source)) {
             expected = MountError.MOUNT_ERROR_INVALID;
-        } else if (target != null && !target.equals(source)) {
+        } else if (target != null && !isSameFile) {
             expected = model.removalError(target, source.endsWith("/"));
         }
-        if (call(MountRequest.newBuilder().setMove(move), expected) && !source.equals(target)) {
+        if (call(MountRequest.newBuilder().setMove(move), expected) && !isSameFile) {
             if (target != null) {
                 unlink(target, move.getKeepFileId());
             }
@@ -379,6 +377,10 @@ final class TreeSimulation {
         return group.store.format() >= StoreLimits.REPLACEMENT_FORMAT;
     }
 
+    private boolean hasLinks() {
+        return group.store.format() >= StoreLimits.LINK_FORMAT;
+    }
+
     private void replaced(String key) {
         model.keys.compute(key, (each, node) -> renumbers() ? node.withId(0) : node);
     }
@@ -395,6 +397,8 @@ final class TreeSimulation {
         String source = anyKey(each -> !each.endsWith("/") && !each.contains("//"), "b");
         Node original = model.keys.get(source);
         Node old = model.keys.get(key);
+        // Until the tree is built, ids only say which keys are linked.
+        boolean detaches = model.isLinked(key) || !model.isBuilt;
         ByteString bytes = bytes(1 + random.nextInt(60));
         String directory = anyKey(each -> each.endsWith("/"), name() + "/");
         String newDirectory = newKey().replace("//", "/") + "/";
@@ -431,6 +435,9 @@ final class TreeSimulation {
                                 key,
                                 true)) {
                     model.store(key, old.bytes().concat(bytes), FileModes.REGULAR | (old.mode() & 0777));
+                    if (detaches) {
+                        replaced(key);
+                    }
                 }
             }
             case 5 -> {
@@ -441,7 +448,7 @@ final class TreeSimulation {
                         key,
                         original != null)) {
                     model.store(key, original.bytes(), original.mode());
-                    if (!sharesBytes) {
+                    if (!sharesBytes || detaches) {
                         replaced(key);
                     }
                 }
@@ -543,15 +550,11 @@ final class TreeSimulation {
         model.keys.subMap(path, path + "~").clear();
         snapshot.keys.subMap(path, path + "~").forEach((key, node) -> {
             Node present = before.get(key);
-            model.keys.put(
-                    key,
-                    new Node(
-                            node.bytes(),
-                            node.mode(),
-                            false,
-                            present != null && snapshot.hasFields && present.type() == node.type() ? present.id() : 0));
+            long id = present != null && snapshot.hasFields && present.type() == node.type() ? present.id() : 0;
+            model.keys.put(key, new Node(node.bytes(), node.mode(), false, model.isBuilt ? id : node.id()));
         });
         if (model.isBuilt) {
+            checkLinks(snapshot.keys.subMap(path, path + "~"), 0);
             learn(key -> snapshot.hasFields || !key.startsWith(path));
             if (renumbers()) {
                 checkRestoredIds(before, path);
@@ -576,8 +579,21 @@ final class TreeSimulation {
                                 .as("the bytes of file %d", id)
                                 .isEqualTo(node.bytes());
                     }
-                    model.keys.put(key, node.withId(former.isPresent() || node.id() == id ? id : 0));
+                    boolean isLinked = HardLinks.otherNames(entry) > 0;
+                    model.keys.put(key, node.withId(former.isPresent() || node.id() == id || isLinked ? id : 0));
+                    if (isLinked) {
+                        volume.usedIds.add(id);
+                    }
                 });
+    }
+
+    /** Checks which of some keys are the same file. */
+    private void checkLinks(Map<String, Node> expected, long asOf) {
+        NavigableMap<String, Entry> entries = TreeStore.entries(group.store.view(), volume.id, asOf);
+        entries.keySet().retainAll(expected.keySet());
+        assertThat(TreeModel.links(entries, FileIndex::idOf))
+                .as("hard links as of %d", asOf)
+                .isEqualTo(TreeModel.links(expected, Node::id));
     }
 
     private boolean finishRestore(Result started) {
@@ -636,6 +652,7 @@ final class TreeSimulation {
         Volume state = view.volume(volume.id).orElseThrow();
         if (!model.isBuilt && state.hasTree() && !state.getTree().getBuilding()) {
             model.isBuilt = true;
+            checkLinks(model.keys, 0);
             learn(key -> false);
             volume.session = group.openSession(volume.id, SESSION_MS);
         }
@@ -670,6 +687,14 @@ final class TreeSimulation {
                     .as("%s as of %d", key, asOf)
                     .isEqualTo(node);
             assertThat(entry.getSize()).isEqualTo(bytes.size());
+            if (comparesFields) {
+                long names = expected.keySet().stream()
+                        .filter(other -> !other.contains("//") && expected.get(other).id() == node.id())
+                        .count();
+                assertThat(HardLinks.otherNames(entry))
+                        .as("the other names of %s as of %d", key, asOf)
+                        .isEqualTo(node.id() == 0 ? 0 : names - 1);
+            }
         });
         return entries;
     }
@@ -706,7 +731,7 @@ final class TreeSimulation {
     }
 
     private void checkUnlinked(StoreView view) {
-        volume.unlinked.forEach((id, bytes) -> {
+        model.unlinked.forEach((id, node) -> {
             ReadCall.Builder all = ReadCall.newBuilder()
                     .setFile(FileRef.newBuilder().setId(id))
                     .setLength(1 << 20);
@@ -715,7 +740,7 @@ final class TreeSimulation {
                             volume.id,
                             MountRequest.newBuilder().setSession(volume.session).setRead(all))
                     .getEntry();
-            assertThat(group.content(view, volume.id, entry)).isEqualTo(bytes);
+            assertThat(group.content(view, volume.id, entry)).isEqualTo(node.bytes());
         });
     }
 
