@@ -11,14 +11,19 @@ import static org.awaitility.Awaitility.await;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeStore;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.NodeState;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.testkit.Healer;
 import io.moorage.testkit.InProcessCluster;
+import io.moorage.testkit.TestMounts;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -26,6 +31,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.concurrent.TimeUnit;
@@ -147,8 +153,11 @@ class FullDiskTest {
     @Test
     void writesGoOnUntilMostDisksAreFullAndDeletesAlways() throws Exception {
         start("32MiB");
+        put(volume, "held/old", content(1), CallOptions.DEFAULT);
+        MountResponse mount = TestMounts.hold(cluster.client(), volume, "held/");
         fill(leader, 20 * MIB);
         awaitFull(leader);
+        assertBatchIsStored(mount);
         put(volume, "small-2", content(1002), CallOptions.DEFAULT);
         put(volume, "large-2", content(5_000_002), CallOptions.DEFAULT);
         assertThat(get(volume, "small-2", PATIENT)).isEqualTo(content(1002));
@@ -206,6 +215,28 @@ class FullDiskTest {
                 await().pollDelay(Duration.ZERO).atMost(LIMIT).until(() -> isStored(key, content(size))));
         empty(leader);
         assertCompleteWithoutPeers(leader, WRITES_WHILE_FULL);
+    }
+
+    private void assertBatchIsStored(MountResponse mount) throws IOException {
+        long held = volume.stat("held/", PATIENT).orElseThrow().getPosix().getFileId();
+        long file = mount.getProgress().getFileIds(0).getFirst();
+        MountRequest.Builder create = MountCalls.creating(held, "f", FileModes.REGULAR);
+        create.getCreateBuilder().setFileId(file);
+        int number = 0;
+        for (MountRequest.Builder step : List.of(create, MountCalls.writing(file, 0, 1003))) {
+            MountRequest.Builder call = MountRequest.newBuilder()
+                    .setRoot("held/")
+                    .setSession(mount.getInfo().getSession());
+            number++;
+            call.getBatchBuilder()
+                    .addChangesBuilder()
+                    .setFirst(number)
+                    .setLast(number)
+                    .addSteps(step.setTimeMs(1));
+            byte[] body = step.hasWrite() ? content(1003) : new byte[0];
+            volume.mounts().exclusive().apply(call.build(), TestMounts.HOLDER, new ByteArrayInputStream(body));
+        }
+        assertThat(get(volume, "held/f", PATIENT)).isEqualTo(content(1003));
     }
 
     private boolean isStored(String key, byte[] content) throws Exception {

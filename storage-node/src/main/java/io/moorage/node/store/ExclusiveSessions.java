@@ -53,6 +53,14 @@ final class ExclusiveSessions {
                     MountError.MOUNT_ERROR_NOT_FOUND,
                     "there is no directory " + KeyRules.show(root) + "; create it first");
         }
+        if (volume.legalHolds > 0 || volume.complianceUntilMs > context.timeMs) {
+            // A backup brings its locks also into a volume without versioning. A deferred change would be refused too
+            // late.
+            throw new MountRefusal(
+                    MountError.MOUNT_ERROR_DENIED,
+                    "volume '" + volume.spec.getName()
+                            + "' has files under a legal hold or retention; use a mount that is not exclusive");
+        }
         if (context.leases.exclusive(volume.id).size() >= StoreLimits.MAX_EXCLUSIONS) {
             throw new MountRefusal(
                     MountError.MOUNT_ERROR_QUOTA,

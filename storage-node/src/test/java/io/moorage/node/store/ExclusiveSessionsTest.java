@@ -167,6 +167,16 @@ class ExclusiveSessionsTest {
     }
 
     @Test
+    void aVolumeWithALegalHoldGetsNoExclusiveMount() {
+        succeed(mount.eviction());
+        succeed(parse("set_lock { key: 'a/b/f' legal_hold: true }"));
+        assertThat(ExclusiveSession.open(group, volume, "a/b/").opened().getError())
+                .isEqualTo(MountError.MOUNT_ERROR_DENIED);
+        succeed(parse("set_lock { key: 'a/b/f' legal_hold: false }"));
+        assertThat(ExclusiveSession.open(group, volume, "a/b/").id()).isPositive();
+    }
+
+    @Test
     void aLeasedKeyExpiresAfterTheMount() {
         CommandBatch.Builder later =
                 CommandBatch.newBuilder().setElapsedMs(2000).addCommands(parse(EXPIRY));
