@@ -6,6 +6,7 @@ import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.ChangeFeedWriter.Cause;
 import io.moorage.node.store.HardLinks.Arrival;
 import io.moorage.node.store.command.KeyRules;
+import io.moorage.node.store.command.MountValidator;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.FileModes;
@@ -14,16 +15,13 @@ import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeKind;
 import io.moorage.protocol.v1.Command;
-import io.moorage.protocol.v1.Copy;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.PosixFields;
-import io.moorage.protocol.v1.Precondition;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -108,14 +106,8 @@ final class FileTree {
             case BUILD_TREE -> Writer.BUILD;
             default -> reproduces ? Writer.COPY : Writer.CLIENT;
         };
-        Copy copy = command.hasCopyAsOf() ? command.getCopyAsOf().getCopy() : command.getCopy();
-        copiesDirectory = copy.getFrom().endsWith("/");
-        Precondition target = switch (command.getOperationCase()) {
-            case PUT -> command.getPut().getPrecondition();
-            case COMPOSE -> command.getCompose().getPrecondition();
-            default -> copy.getTarget();
-        };
-        broughtTag = target.getLinkTag();
+        copiesDirectory = MountValidator.copyOf(command).getFrom().endsWith("/");
+        broughtTag = MountValidator.linkTagOf(command);
         if (broughtTag != 0 && context.format() >= StoreLimits.LINK_FORMAT) {
             writer = Writer.COPY;
         }
@@ -407,11 +399,10 @@ final class FileTree {
             return;
         }
         change.setFileId(FileIndex.idOf(now == null ? old : now));
-        if (now == null ? HardLinks.otherNames(old) > 0 : HardLinks.tagOf(now) != 0) {
-            change.setFileVersion((now == null ? Objects.requireNonNull(old) : now)
-                    .getPosix()
-                    .getLinks()
-                    .getFileVersion());
+        if (now != null && HardLinks.tagOf(now) != 0) {
+            change.setFileVersion(HardLinks.fileVersion(now));
+        } else if (now == null && old != null && HardLinks.otherNames(old) > 0) {
+            change.setFileVersion(HardLinks.fileVersion(old));
         }
         if (changesName(old, now) && change.getFileId() != 0) {
             String parent = TreePaths.parent(change.getKey());

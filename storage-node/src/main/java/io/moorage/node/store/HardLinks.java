@@ -37,8 +37,8 @@ final class HardLinks {
     /** A restore may add the former names of a file before it removes the present ones. */
     private static final int MAX_JOINED = 2 * StoreLimits.MAX_LINKS;
 
-    /** Bounds the sum of {@link #otherNames} in a directory that moves, because each entry rewrites the list of its file's names. */
-    static final int MAX_MOVED_NAMES = 1_000_000;
+    /** Bounds the sum of {@link #listBytes} in a directory that is moved or copied. */
+    static final long MAX_LIST_BYTES = 32 << 20;
 
     /** Why an entry arrives with a tag. */
     enum Arrival {
@@ -78,10 +78,21 @@ final class HardLinks {
         return entry == null ? 0 : entry.getPosix().getLinks().getOtherNames();
     }
 
-    /** Returns the message for a directory beyond {@link #MAX_MOVED_NAMES}. */
+    /** Returns the message for a directory beyond {@link #MAX_LIST_BYTES}. */
     static String tooManyToMove(String directory) {
-        return "the files in directory " + KeyRules.show(directory) + " have more than " + MAX_MOVED_NAMES
-                + " hard links in all; move its subdirectories one by one";
+        return "the files in directory " + KeyRules.show(directory) + " have too many hard links, whose paths exceed "
+                + (MAX_LIST_BYTES >> 20) + " MiB; move or copy its contents one by one";
+    }
+
+    /** Estimates the list of its file's names, which an entry rewrites when it gets a key of some length. */
+    long listBytes(VolumeState volume, Entry entry, int keyBytes) {
+        if (tagOf(entry) == 0 || volume.tree == null) {
+            return 0;
+        }
+        long present = keysWithTag(volume, entry).stream()
+                .mapToLong(key -> Keys.utf8(key).length)
+                .sum();
+        return Math.max(present, (long) otherNames(entry) * keyBytes);
     }
 
     /** Returns the version that mounts see, which is the same for all names. */
@@ -133,12 +144,14 @@ final class HardLinks {
                 : List.of();
     }
 
-    /** Returns a name of the file that has a tag, or null. */
-    @Nullable
-    Found find(VolumeState volume, long tag) {
-        List<String> keys = FileIndex.keysOf(
-                context.transaction, volume.id, FileIndex.idOfTag(context.transaction, volume.id, tag));
-        return keys.isEmpty() ? null : new Found(keys.get(0), get(volume, keys.get(0)));
+    /** Returns the keys of the file that an entry would {@link #join}. */
+    List<String> keysWithTag(VolumeState volume, Entry entry) {
+        return tagOf(entry) == 0
+                ? List.of()
+                : FileIndex.keysOf(
+                        context.transaction,
+                        volume.id,
+                        FileIndex.idOfTag(context.transaction, volume.id, tagOf(entry)));
     }
 
     /**

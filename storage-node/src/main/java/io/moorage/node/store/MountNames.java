@@ -137,7 +137,9 @@ final class MountNames {
                 .clearLeaseId()
                 .clearLock();
         name.getPosixBuilder().setChanged(FileFields.time(context.fileTimeMs()));
-        entries.replace(volume, Keys.utf8(key), null, name.build(), Cause.PUT);
+        // The other site need not be sent the bytes of a copy.
+        Cause cause = file.isUnlinked() ? Cause.PUT : Cause.copiedFrom(file.storedKey());
+        entries.replace(volume, Keys.utf8(key), null, name.build(), cause);
         describeParents(directory, directory);
         response.setFile(describe(key));
     }
@@ -357,11 +359,12 @@ final class MountNames {
         }
         byte[] from = Keys.entry(volume.id, directory.storedKey());
         int targetBytes = Keys.utf8(target).length;
-        long otherNames = 0;
+        long listBytes = 0;
         try (Cursor cursor = context.transaction.range(Family.HEAD, from, Keys.after(from))) {
             for (int count = 0; cursor.valid(); cursor.next(), count++) {
-                otherNames += HardLinks.otherNames(ApplyContext.parseEntry(cursor.value()));
-                if (otherNames > HardLinks.MAX_MOVED_NAMES) {
+                int keyBytes = targetBytes + cursor.key().length - from.length;
+                listBytes += context.links.listBytes(volume, ApplyContext.parseEntry(cursor.value()), keyBytes);
+                if (listBytes > HardLinks.MAX_LIST_BYTES) {
                     throw new MountRefusal(
                             MountError.MOUNT_ERROR_TREE_TOO_LARGE, HardLinks.tooManyToMove(directory.key()));
                 }
@@ -372,7 +375,7 @@ final class MountNames {
                                     + StoreLimits.MAX_MOVED_BY_MOUNT
                                     + " entries; copy it, or move its subdirectories one by one");
                 }
-                if (targetBytes + cursor.key().length - from.length > StoreLimits.MAX_KEY_BYTES) {
+                if (keyBytes > StoreLimits.MAX_KEY_BYTES) {
                     throw MountedFiles.tooLong(target
                             + Keys.keyOfEntry(cursor.key())
                                     .substring(directory.key().length()));

@@ -77,6 +77,7 @@ final class TreeBuild {
                 page.add(next);
                 // Each slash may stand for a directory that has to be created.
                 work += next.entry.getExtentsCount() + next.key.split("/", -1).length;
+                work += context.links.keysWithTag(volume, next.entry).size();
             }
             boolean hasMore = cursor.valid();
             page.forEach(each -> attach(volume, each));

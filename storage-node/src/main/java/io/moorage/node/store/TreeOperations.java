@@ -61,12 +61,6 @@ final class TreeOperations {
 
     private TreeChange renameTree(VolumeState volume, Rename rename) {
         Tree tree = tree(volume, rename.getFrom(), rename.getTo(), rename.getTarget(), 0);
-        if (tree.sources.stream()
-                        .mapToLong(source -> HardLinks.otherNames(source.entry))
-                        .sum()
-                > HardLinks.MAX_MOVED_NAMES) {
-            throw Refusal.of(ErrorCode.ERROR_CODE_TOO_LARGE, HardLinks.tooManyToMove(rename.getFrom()));
-        }
         long growth = 0;
         for (KeyedEntry source : tree.sources) {
             byte[] to = moved(source.key, rename.getFrom(), rename.getTo());
@@ -321,7 +315,12 @@ final class TreeOperations {
                             + " entries; move its subdirectories one by one");
         }
         int longer = toKey.length - fromKey.length;
+        long listBytes = 0;
         for (KeyedEntry source : sources) {
+            listBytes += context.links.listBytes(volume, source.entry, source.key.length + longer);
+            if (listBytes > HardLinks.MAX_LIST_BYTES) {
+                throw Refusal.of(ErrorCode.ERROR_CODE_TOO_LARGE, HardLinks.tooManyToMove(from));
+            }
             if (source.key.length + longer > StoreLimits.MAX_KEY_BYTES) {
                 throw Refusal.invalid("key " + KeyRules.show(Keys.text(source.key)) + " would have more than "
                         + StoreLimits.MAX_KEY_BYTES + " bytes below " + KeyRules.show(to));

@@ -196,7 +196,8 @@ record LinkSimulation(TreeStore group, Random random, long volume, long session,
                 call.setSeek(
                         SeekCall.newBuilder().setFile(file).setOffset(offset).setToHole(toHole));
                 MountResponse response = TreeStore.read(view, volume, call).getResponse();
-                int distance = offset == size ? -1 : isHole.subList(offset, size + 1).indexOf(toHole);
+                int distance =
+                        offset == size ? -1 : isHole.subList(offset, size + 1).indexOf(toHole);
                 assertThat(response.getError()).isEqualTo(distance < 0 ? MountError.MOUNT_ERROR_PAST_END : OK);
                 assertThat(response.getLength()).as("%s", call).isEqualTo(distance < 0 ? 0 : offset + distance);
             }

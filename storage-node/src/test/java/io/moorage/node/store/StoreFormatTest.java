@@ -55,7 +55,8 @@ class StoreFormatTest {
         "9, -6703258250786125331",
         "10, 8371633729979045552",
         "11, 3967670116821037554",
-        "12, -336536798622373631"
+        "12, -336536798622373631",
+        "13, 5450678180615720633"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -71,7 +72,7 @@ class StoreFormatTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"11, 171674308357749782", "12, 6213172658057832174"})
+    @CsvSource({"11, 171674308357749782", "12, 6213172658057832174", "13, 2591833201543641165"})
     void mountableVolumesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 8; seed++) {
             TreeSimulation simulation =

@@ -9,11 +9,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** What a mountable volume should hold: a file system in a map. Its rules for keys are those that {@code FileTree} describes. */
@@ -157,7 +157,9 @@ final class TreeModel {
     }
 
     Node file(long id) {
-        return unlinked.containsKey(id) ? unlinked.get(id) : keys.get(namesOf(id).get(0));
+        return unlinked.containsKey(id)
+                ? unlinked.get(id)
+                : keys.get(namesOf(id).get(0));
     }
 
     /** Returns the keys of each file that has several. */

@@ -287,7 +287,9 @@ final class TreeSimulation {
 
     private void unlink(String key, long kept) {
         Node removed = model.keys.remove(key);
-        if (kept != 0 && removed.type() == FileModes.REGULAR && model.namesOf(kept).isEmpty()) {
+        if (kept != 0
+                && removed.type() == FileModes.REGULAR
+                && model.namesOf(kept).isEmpty()) {
             model.unlinked.put(kept, removed);
         }
     }
@@ -689,7 +691,8 @@ final class TreeSimulation {
             assertThat(entry.getSize()).isEqualTo(bytes.size());
             if (comparesFields) {
                 long names = expected.keySet().stream()
-                        .filter(other -> !other.contains("//") && expected.get(other).id() == node.id())
+                        .filter(other ->
+                                !other.contains("//") && expected.get(other).id() == node.id())
                         .count();
                 assertThat(HardLinks.otherNames(entry))
                         .as("the other names of %s as of %d", key, asOf)

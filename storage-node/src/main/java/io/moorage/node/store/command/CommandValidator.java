@@ -170,7 +170,7 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
-        if (MountValidator.needsLinkFormat(command)) {
+        if (MountValidator.needsLinkFormat(command) || MountValidator.linkTagOf(command) != 0) {
             return StoreLimits.LINK_FORMAT;
         }
         if (MountValidator.needsTreeFormat(command)) {

@@ -64,9 +64,23 @@ public final class MountValidator {
         return list.getExtentsCount() > 0 && list.getExtentsList().stream().anyMatch(Extent::getHole);
     }
 
+    /** Returns the default instance unless the command is a copy. */
+    public static Copy copyOf(Command command) {
+        return command.hasCopyAsOf() ? command.getCopyAsOf().getCopy() : command.getCopy();
+    }
+
+    /** Returns the tag of hard links that a command gives its entry; 0 = none. */
+    public static long linkTagOf(Command command) {
+        return switch (command.getOperationCase()) {
+            case PUT -> command.getPut().getPrecondition().getLinkTag();
+            case COMPOSE -> command.getCompose().getPrecondition().getLinkTag();
+            default -> copyOf(command).getTarget().getLinkTag();
+        };
+    }
+
     /** Returns the fields that a command gives its entry. */
     public static Optional<PosixFields> fieldsOf(Command command) {
-        Copy copy = command.hasCopyAsOf() ? command.getCopyAsOf().getCopy() : command.getCopy();
+        Copy copy = copyOf(command);
         if (command.getPut().hasPosix()) {
             return Optional.of(command.getPut().getPosix());
         } else if (command.getMakeDirectory().hasPosix()) {
