@@ -35,7 +35,10 @@ final class EntryWriter {
     record Write(String key, TreeNode node, Precondition precondition) {
 
         Write {
-            precondition = precondition.toBuilder().setReproduces(true).build();
+            precondition = precondition.toBuilder()
+                    .setReproduces(true)
+                    .setLinkTag(node.linkTag())
+                    .build();
         }
     }
 

@@ -234,6 +234,7 @@ public final class InPlaceRestore implements VolumeCopy {
                 || !saved.getMetadataList().equals(entry.getMetadataList())
                 || !saved.getAttributesList().equals(entry.getAttributesList())
                 || !hasSameFields(saved, entry)
+                || node.linkTag() != FileModes.linkTag(entry.getPosix())
                 || !saved.getDigestsList().equals(entry.getDigestsList())) {
             return false;
         }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.common.collect.Range;
+import com.google.common.primitives.UnsignedLong;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.moorage.backup.repository.Repository;
@@ -29,7 +30,9 @@ import java.util.Optional;
  * @param ctime when the entry was written
  * @param uid unsigned 32 bits in restic, as is {@code gid}
  * @param inode unsigned 64 bits, or null, in nodes of restic. In ours the version of the entry: tells whether the file has changed
- *     since an earlier backup of the same volume
+ *     since an earlier backup of the same volume. With {@code hardLink} it is the tag, by which restic finds the other names
+ * @param links how many names the file has; null if it has one
+ * @param hardLink null unless the entry has a tag of hard links
  * @param attributes extended attributes; one has what is no property of a file
  * @param content blobs of a file, in order
  * @param subtree blob of a directory
@@ -53,6 +56,8 @@ record TreeNode(
         long gid,
         BigInteger inode,
         long size,
+        Long links,
+        @JsonProperty("moorage_link") HardLink hardLink,
         @JsonProperty("extended_attributes") List<Attribute> attributes,
         List<String> content,
         String subtree,
@@ -81,6 +86,15 @@ record TreeNode(
 
     record Attribute(String name, byte[] value) {}
 
+    /** The tag is not among the saved POSIX fields, because an earlier release would restore it there without understanding it. */
+    @JsonIgnoreProperties(ignoreUnknown = true)
+    record HardLink(long tag, long version) {
+        static HardLink of(Entry entry) {
+            long tag = FileModes.linkTag(entry.getPosix());
+            return tag == 0 ? null : new HardLink(tag, entry.getVersion());
+        }
+    }
+
     /** Describes a regular file, a FIFO or a socket. */
     static TreeNode file(String name, Entry entry, List<String> content) {
         return switch (FileModes.type(entry.getPosix())) {
@@ -108,8 +122,10 @@ record TreeNode(
                 ctime(entry).toString(),
                 uid(entry),
                 gid(entry),
-                BigInteger.valueOf(entry.getVersion()),
+                inode(entry),
                 entry.getSize(),
+                links(entry),
+                HardLink.of(entry),
                 attributes(hasBlobDigest ? entry.toBuilder().removeDigests(last).build() : entry),
                 content,
                 null,
@@ -132,8 +148,10 @@ record TreeNode(
                 ctime(entry).toString(),
                 uid(entry),
                 gid(entry),
-                BigInteger.valueOf(entry.getVersion()),
+                inode(entry),
                 entry.getSize(),
+                links(entry),
+                HardLink.of(entry),
                 null,
                 List.of(),
                 null,
@@ -142,6 +160,18 @@ record TreeNode(
                 target == null ? null : target.toStringUtf8(),
                 target == null || target.isValidUtf8() ? null : target.toByteArray(),
                 described(entry).toByteArray());
+    }
+
+    private static BigInteger inode(Entry entry) {
+        long tag = FileModes.linkTag(entry.getPosix());
+        return UnsignedLong.fromLongBits(tag == 0 ? entry.getVersion() : tag).bigIntegerValue();
+    }
+
+    /** A volume that is not mountable keeps tags, and does not count names. */
+    private static Long links(Entry entry) {
+        return entry.getPosix().hasLinks()
+                ? Long.valueOf(Math.max(2, entry.getPosix().getLinks().getOtherNames() + 1))
+                : null;
     }
 
     private static long uid(Entry entry) {
@@ -203,6 +233,8 @@ record TreeNode(
                 gid(known),
                 BigInteger.ZERO,
                 0,
+                null,
+                null,
                 entry == null ? null : attributes(entry),
                 null,
                 subtree,
@@ -301,10 +333,16 @@ record TreeNode(
         }
     }
 
+    /** Returns 0 unless the file has hard links. */
+    long linkTag() {
+        return hardLink == null ? 0 : hardLink.tag;
+    }
+
     /** Whether this is the same state of a file. The time tells apart equal versions of a group that was recovered or created anew. */
     boolean hasVersionOf(Entry entry) {
         // Only nodes of Moorage have versions, and it writes the time in this form.
-        return BigInteger.valueOf(entry.getVersion()).equals(inode)
+        return BigInteger.valueOf(entry.getVersion())
+                        .equals(hardLink == null ? inode : BigInteger.valueOf(hardLink.version))
                 && size == entry.getSize()
                 && ctime(entry).toString().equals(ctime);
     }
@@ -321,6 +359,8 @@ record TreeNode(
                 gid,
                 inode,
                 size,
+                links,
+                hardLink,
                 attributes,
                 content,
                 subtree,

@@ -132,10 +132,7 @@ class BackupNamesTest {
                 new VolumeRestore(repository, backup).run(copy, "");
                 new TestTree(CLUSTER.client(), copy);
                 assertThat(TestTree.describe(copy)).isEqualTo(saved);
-                assertThat(VolumeCheck.run(CLUSTER.client(), copy.volume(), false)
-                                .references()
-                                .getFaultsList())
-                        .isEmpty();
+                checkReferences(copy);
                 if (isMountable) {
                     assertThat(TestTree.allocatedBytes(copy, "d/sparse")).isLessThanOrEqualTo(1 << 20);
                 }
@@ -166,6 +163,95 @@ class BackupNamesTest {
                     .asString(UTF_8)
                     .isEqualTo("ada");
         }
+    }
+
+    @Test
+    void hardLinksAreRestoredByUsAndByRestic() throws Exception {
+        VolumeStore volume = CLUSTER.volume("links");
+        TestTree tree = new TestTree(CLUSTER.client(), volume).withSamples();
+        for (String name : List.of("run", "link", "fifo")) {
+            tree.link("d/" + name, name);
+        }
+        tree.link("run", "d/empty/run");
+        Map<String, String> saved = TestTree.describe(volume);
+        assertThat(saved.get("run")).endsWith("2 more names, the first d/empty/run");
+        try (Repository repository = Repository.open(
+                PercentNamedBackup.location(directory.resolve("repository")),
+                PercentNamedBackup.PASSWORD,
+                Access.APPEND)) {
+            backUp(volume, repository);
+            assertThat(backUp(volume, repository)).isZero();
+            StoredBackup backup = repository.backups().get(0);
+            VolumeStore copy = CLUSTER.newVolume();
+            new VolumeRestore(repository, backup).run(copy, "");
+            TestTree copied = new TestTree(CLUSTER.client(), copy);
+            assertThat(TestTree.describe(copy)).isEqualTo(saved);
+            copied.write(copied.idOf("run"), 0, new byte[] {9});
+            assertThat(TestFiles.get(copy, "d/run", CALL)).startsWith(9);
+
+            // This copy differs from the saved name only in being another file.
+            volume.copy("run", "d/run", ALWAYS, ALWAYS, "", null, CALL);
+            volume.delete("d/link", ALWAYS, CALL);
+            tree.link("d/sparse", "d/extra");
+            restoreInPlace(repository, backup, volume, "first");
+            assertThat(TestTree.describe(volume)).isEqualTo(saved);
+            assertThat(restoreInPlace(repository, backup, volume, "second").count(Outcome.OVERWRITTEN))
+                    .isZero();
+            checkReferences(volume);
+        }
+        Path restored = restoreWithRestic().resolve("links");
+        assertThat(Files.isSameFile(restored.resolve("run"), restored.resolve("d/run")))
+                .isTrue();
+        assertThat(Files.getAttribute(restored.resolve("run"), "unix:nlink")).isEqualTo(3);
+    }
+
+    @Test
+    void aRestoredDirectoryKeepsItsHardLinks() throws Exception {
+        VolumeStore volume = CLUSTER.newVolume();
+        TestTree tree = new TestTree(CLUSTER.client(), volume).withSamples();
+        tree.link("d/run", "d/empty/run");
+        tree.link("d/run", "outside");
+        try (Repository repository = Repository.open(
+                PercentNamedBackup.location(directory.resolve("repository")),
+                PercentNamedBackup.PASSWORD,
+                Access.APPEND)) {
+            backUp(volume, repository);
+            tree.write(tree.idOf("outside"), 0, new byte[] {9});
+            assertThat(backUp(volume, repository)).as("bytes of three names").isEqualTo(300_000);
+            Map<String, String> saved = TestTree.describe(volume);
+            StoredBackup backup = repository.backups().get(1);
+
+            // This volume becomes mountable only after the restore.
+            VolumeStore copy = CLUSTER.newVolume();
+            new VolumeRestore(repository, backup).run(copy, "d/");
+            new TestTree(CLUSTER.client(), copy);
+            assertThat(TestTree.describe(copy).get("d/run")).endsWith("1 more names, the first d/empty/run");
+            assertThat(TestFiles.get(copy, "d/empty/run", CALL)).startsWith(9);
+            new VolumeRestore(repository, backup).run(copy, "");
+            assertThat(TestTree.describe(copy)).isEqualTo(saved);
+
+            volume.delete("d/empty/run", ALWAYS, CALL);
+            restoreInPlace(repository, backup, volume, "unchanged", "d/empty/");
+            assertThat(TestTree.describe(volume)).isEqualTo(saved);
+
+            tree.write(tree.idOf("d/run"), 0, new byte[] {8});
+            assertThat(restoreInPlace(repository, backup, volume, "changed", "d/")
+                            .keys(Outcome.OVERWRITTEN))
+                    .containsExactlyInAnyOrder("d/empty/run", "d/run");
+            assertThat(tree.idOf("d/run")).isEqualTo(tree.idOf("d/empty/run")).isNotEqualTo(tree.idOf("outside"));
+            assertThat(TestFiles.get(volume, "d/run", CALL)).startsWith(9);
+            assertThat(TestFiles.get(volume, "outside", CALL)).startsWith(8);
+            restoreInPlace(repository, backup, volume, "all");
+            assertThat(TestTree.describe(volume)).isEqualTo(saved);
+            List.of(volume, copy).forEach(BackupNamesTest::checkReferences);
+        }
+    }
+
+    private static void checkReferences(VolumeStore volume) {
+        assertThat(VolumeCheck.run(CLUSTER.client(), volume.volume(), false)
+                        .references()
+                        .getFaultsList())
+                .isEmpty();
     }
 
     private static String describe(Path path) throws IOException {
@@ -203,8 +289,14 @@ class BackupNamesTest {
 
     private static RestoreReport restoreInPlace(
             Repository repository, StoredBackup backup, VolumeStore volume, String snapshot) throws Exception {
+        return restoreInPlace(repository, backup, volume, snapshot, "");
+    }
+
+    private static RestoreReport restoreInPlace(
+            Repository repository, StoredBackup backup, VolumeStore volume, String snapshot, String prefix)
+            throws Exception {
         long base = volume.history().createSnapshot(snapshot, CALL).pin().getVersion();
-        return new InPlaceRestore(repository, backup, volume, new Options("", true, false, base)).run();
+        return new InPlaceRestore(repository, backup, volume, new Options(prefix, true, false, base)).run();
     }
 
     private Path restoreWithRestic() throws Exception {

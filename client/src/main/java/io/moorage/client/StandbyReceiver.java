@@ -83,7 +83,8 @@ final class StandbyReceiver {
                                 .clearFence())
                         .setEncrypted(replication.read().getSpec().getForm().getKeyGeneration() > 0)
                         .setKnowsKeyNames(true)
-                        .setKnowsPosixFields(true);
+                        .setKnowsPosixFields(true)
+                        .setKnowsHardLinks(true);
             case BEGIN -> response.setState(begin(request.getBegin()));
             case ADVANCE ->
                 replication.set(inRound(replication.read(), request.getAdvance())
@@ -179,12 +180,12 @@ final class StandbyReceiver {
                                 key,
                                 entry.getContentType(),
                                 entry.getMetadataList(),
-                                ALWAYS,
+                                linked(entry),
                                 verifiedDigests,
                                 entry::getAttributesList,
                                 lock(entry))
                         .withKeyName(keyName)
-                        .withPosix(entry.getPosix()),
+                        .withPosix(FileModes.portable(entry.getPosix())),
                 content,
                 length,
                 fenced);
@@ -224,8 +225,8 @@ final class StandbyReceiver {
                                 entry.getDigestsList(),
                                 lock(entry),
                                 ALWAYS,
-                                ALWAYS,
-                                entry.getPosix()),
+                                linked(entry),
+                                FileModes.portable(entry.getPosix())),
                         fenced.withAsOfVersion(content.getBaseVersion()));
     }
 
@@ -261,8 +262,8 @@ final class StandbyReceiver {
                                 entry.getAttributesList(),
                                 entry.getDigestsList(),
                                 lock(entry),
-                                ALWAYS,
-                                entry.getPosix()),
+                                linked(entry),
+                                FileModes.portable(entry.getPosix())),
                         fenced);
     }
 
@@ -296,6 +297,13 @@ final class StandbyReceiver {
             throw invalid("upload must have 1 to 64 hexadecimal digits");
         }
         return VolumeReplication.UPLOADS + request.getUpload() + "/";
+    }
+
+    /** Makes a file a hard link of those that are its links on the other site. */
+    private static Precondition linked(Entry entry) {
+        return Precondition.newBuilder()
+                .setLinkTag(FileModes.linkTag(entry.getPosix()))
+                .build();
     }
 
     /** Returns the lock to store. Without versioning, a locked entry would block every later change of its key. */

@@ -58,6 +58,11 @@ public final class FileModes {
                 time.getNanos());
     }
 
+    /** Returns the tag that the hard links of a file share; 0 = none. */
+    public static long linkTag(PosixFields fields) {
+        return fields.getLinks().getTag();
+    }
+
     /** Returns the fields that a copy of a file gets too: all but the id, the change time and the links. */
     public static PosixFields portable(PosixFields fields) {
         return fields.toBuilder().clearFileId().clearChanged().clearLinks().build();

@@ -12,6 +12,7 @@ import io.moorage.protocol.v1.DescribeCall;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ExtendedAttribute;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.LinkCall;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
@@ -23,6 +24,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -88,6 +90,16 @@ public final class TestTree {
                 new byte[0]);
     }
 
+    /** Gives a file another key, in a directory that exists. */
+    public void link(String file, String key) throws IOException {
+        String directory = TreePaths.parent(key);
+        LinkCall.Builder link = LinkCall.newBuilder()
+                .setFileId(idOf(file))
+                .setDirectoryId(directory.isEmpty() ? TreePaths.ROOT_ID : idOf(directory))
+                .setName(TreePaths.name(key));
+        call(MountRequest.newBuilder().setLink(link), new byte[0]);
+    }
+
     public long idOf(String key) {
         return store.stat(key, CallOptions.DEFAULT).orElseThrow().getPosix().getFileId();
     }
@@ -120,15 +132,21 @@ public final class TestTree {
         return this;
     }
 
-    /** Returns what a copy of a volume must keep: the fields and a hash of the bytes, by key. */
+    /** Returns what a copy of a volume must keep: the fields, a hash of the bytes and the hard links, by key. */
     public static Map<String, String> describe(VolumeStore volume) throws IOException {
         Map<String, String> found = new TreeMap<>();
         volume.mounts()
                 .root(CallOptions.DEFAULT)
                 .ifPresent(root -> found.put("", FileModes.portable(root).toString()));
+        Map<Long, String> firstNames = new HashMap<>();
         for (Entry entry : volume.list("", "", "", 1000, CallOptions.DEFAULT).getEntriesList()) {
+            int others = entry.getPosix().getLinks().getOtherNames();
+            String links = others == 0
+                    ? ""
+                    : " " + others + " more names, the first "
+                            + firstNames.computeIfAbsent(entry.getPosix().getFileId(), id -> entry.getKey());
             int bytes = Arrays.hashCode(TestFiles.get(volume, entry.getKey(), CallOptions.DEFAULT));
-            found.put(entry.getKey(), FileModes.portable(entry.getPosix()).toString() + bytes);
+            found.put(entry.getKey(), FileModes.portable(entry.getPosix()).toString() + bytes + links);
         }
         return found;
     }

@@ -40,6 +40,7 @@ public final class StandbyTarget implements ReplicationTarget {
     private volatile boolean knowsKeyNames;
 
     private volatile boolean knowsPosixFields;
+    private volatile boolean knowsHardLinks;
 
     public StandbyTarget(Transport transport) {
         this(transport, Pace.UNLIMITED);
@@ -55,6 +56,7 @@ public final class StandbyTarget implements ReplicationTarget {
         StandbyResponse response = call(StandbyRequest.newBuilder().setGreet(sender));
         knowsKeyNames = response.getKnowsKeyNames();
         knowsPosixFields = response.getKnowsPosixFields();
+        knowsHardLinks = response.getKnowsHardLinks();
         return response.getState();
     }
 
@@ -79,6 +81,10 @@ public final class StandbyTarget implements ReplicationTarget {
         }
         if (entry.hasPosix()) {
             checkKnowsPosixFields();
+        }
+        if (entry.getPosix().hasLinks() && !knowsHardLinks) {
+            throw new IOException(
+                    "it has hard links, which the standby would turn into separate files; upgrade that site");
         }
         if (size > 0 && shared.length() == size) {
             call(request(session).setPut(entry).setContent(fromBase(session, shared)));

@@ -172,6 +172,7 @@ class UpkeepTest {
         TestTree tree = new TestTree(nodes.client(), store);
         long file = tree.create(TreePaths.ROOT_ID, "table", FileModes.REGULAR, "");
         tree.write(file, 0, TestFiles.content("table", 4 << 20));
+        tree.link("table", "checkpoint");
         tree.write(file, 1000, TestFiles.content("most", 3 << 20));
         for (int i = 0; i < 40; i++) {
             tree.write(file, (3 << 20) + 8192L * i, TestFiles.content("page", 4096));

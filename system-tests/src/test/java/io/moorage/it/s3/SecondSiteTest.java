@@ -162,6 +162,51 @@ class SecondSiteTest {
     }
 
     @Test
+    void hardLinksSurviveRoundsAndAFailover() throws Exception {
+        TestControlPlane.changeSettings(S3Fixture.client(), name(b), spec -> spec.setMountable(true));
+        TestTree tree = new TestTree(S3Fixture.client(), a);
+        put(a, "d/large", LARGE);
+        tree.link("d/large", "large");
+        sync(a, b);
+        assertThat(TestTree.describe(b)).isEqualTo(TestTree.describe(a));
+
+        tree.link("kept", "d/second");
+        tree.link("d/second", "third");
+        a.delete("large", ALWAYS, CALL);
+        assertThat(sync(a, b)).as("bytes for new names").isLessThan(100);
+        assertThat(TestTree.describe(b)).isEqualTo(TestTree.describe(a));
+
+        tree.write(tree.idOf("kept"), 5, new byte[3]);
+        put(a, "third", 1);
+        a.rename("d/", "e/", ALWAYS, ALWAYS, CALL);
+        sync(a, b);
+        Map<String, String> replicated = TestTree.describe(a);
+        assertThat(TestTree.describe(b)).isEqualTo(replicated);
+        assertThat(replicated.get("kept")).endsWith("1 more names, the first e/second");
+
+        // The promotion takes back a round that has brought all names, and no commit.
+        tree.write(tree.idOf("kept"), 9, new byte[3]);
+        losesRequest = StandbyRequest::hasCommit;
+        assertThatThrownBy(() -> send(a, b)).hasMessageContaining("lost");
+        promote(b, "", state(b).getEpoch() + 1);
+        assertThat(TestTree.describe(b)).isEqualTo(replicated);
+        assertThat(VolumeCheck.run(S3Fixture.client(), b.volume(), false)
+                        .references()
+                        .getFaultsList())
+                .isEmpty();
+    }
+
+    @Test
+    void hardLinksWaitForAStandbyThatKnowsThem() throws Exception {
+        new TestTree(S3Fixture.client(), a).link("kept", "second");
+        StandbyTarget former = new StandbyTarget((request, body) -> connection(b).call(request, body).toBuilder()
+                .clearKnowsHardLinks()
+                .build());
+        assertThatThrownBy(() -> sender(a).send(former, ANY_LAG)).hasMessageContaining("hard links");
+        assertThat(b.stat("kept", CALL)).isEmpty();
+    }
+
+    @Test
     void resumesWithinAFileAndAfterALostCommit() throws Exception {
         put(a, "large", LARGE);
         losesRequest = request -> request.getPutPart() > 0;
