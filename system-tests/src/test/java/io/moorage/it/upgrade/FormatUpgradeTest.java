@@ -111,10 +111,23 @@ class FormatUpgradeTest {
 
     @Test
     void treeOfFormat11IsRaisedAndRestored() throws Exception {
-        FormerRelease.unpack(FormerTree.RESOURCE, directory);
+        FormerRelease.unpack(FormerTree.resource(11), directory);
         try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of())) {
             awaitNewestFormat(cluster, 1);
             new FormerTree(cluster).checkAndRestore();
+        }
+    }
+
+    @Test
+    void treeOfFormat12GetsHardLinksWhenItIsRaised() throws Exception {
+        FormerRelease.unpack(FormerTree.resource(12), directory);
+        try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of(MAX_FORMAT, "12"))) {
+            FormerTree tree = new FormerTree(cluster);
+            tree.checkAndRestore();
+            assertThatThrownBy(tree::linkRestoreAndClone).hasMessageContaining("the group is being upgraded");
+            cluster.restart(0, Map.of(MAX_FORMAT, "" + GroupStore.NEWEST_FORMAT));
+            awaitNewestFormat(cluster, 1);
+            tree.linkRestoreAndClone();
         }
     }
 

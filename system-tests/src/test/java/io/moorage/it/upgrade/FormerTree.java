@@ -6,7 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
+import io.moorage.client.VolumeHistory;
 import io.moorage.client.VolumeStore;
+import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.PinKind;
@@ -14,6 +16,7 @@ import io.moorage.protocol.v1.Rename;
 import io.moorage.protocol.v1.RestoreState;
 import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
+import io.moorage.testkit.TestTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,10 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A mountable volume in a store of format 11, in which one file was renamed and another replaced after a snapshot. */
+/** A mountable volume in a store of format 11 or 12, in which one file was renamed and another replaced after a snapshot. */
 final class FormerTree {
-    static final String RESOURCE = "format-11-tree.zip";
-
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final CallOptions CALL = CallOptions.DEFAULT.withDeadline(PATIENCE);
     private static final int SIZE = 70_000;
@@ -40,6 +41,10 @@ final class FormerTree {
                 .orElseThrow()));
     }
 
+    static String resource(int format) {
+        return "format-" + format + "-tree.zip";
+    }
+
     /** Writes the resource into the directory {@code args[0]}, with the build that is on the class path. */
     public static void main(String[] args) throws Exception {
         Path directory = Files.createTempDirectory("former-tree");
@@ -48,7 +53,7 @@ final class FormerTree {
                     cluster.client(), cluster.createGroup(), "tree", Consistency.CONSISTENCY_STRONG);
             new FormerTree(cluster).write();
         }
-        FormerRelease.pack(directory, Path.of(args[0], RESOURCE));
+        FormerRelease.pack(directory, Path.of(args[0], resource(GroupStore.NEWEST_FORMAT)));
         System.exit(0);
     }
 
@@ -88,7 +93,36 @@ final class FormerTree {
         }
         assertThat(idOf("d/renamed")).isEqualTo(renamed);
         assertThat(idOf("d/replaced")).isGreaterThan(replaced);
-        assertThat(VolumeCheck.run(client, files.volume(), false).references().getFaultsList())
+        checkReferences(files);
+    }
+
+    /** Links a file of the former build, and checks that a restore and a clone keep the link. */
+    void linkRestoreAndClone() throws IOException {
+        TestTree tree = new TestTree(client, files);
+        tree.link("d/renamed", "second");
+        Map<String, String> linked = TestTree.describe(files);
+        long state = files.history().createSnapshot("linked", CALL).pin().getVersion();
+        tree.write(idOf("second"), 0, new byte[] {9});
+        assertThat(TestFiles.get(files, "d/renamed", CALL)).startsWith(9);
+        files.history().restore(new VolumeHistory.RestoreOptions(state, "", "undo"), CALL);
+        assertThat(TestTree.describe(files)).isEqualTo(linked);
+        assertThat(idOf("second")).isEqualTo(idOf("d/renamed"));
+
+        Command.Builder start = Command.newBuilder().setVolumeId(files.volume().id());
+        start.getStartCloneBuilder().getSpecBuilder().setName("clone").setMountable(true);
+        client.submit(files.volume().group(), start.build(), CALL);
+        VolumeStore clone = client.store(TestControlPlane.reference(
+                TestControlPlane.findVolume(client, "clone").orElseThrow()));
+        TestTree cloned = new TestTree(client, clone);
+        assertThat(TestTree.describe(clone)).isEqualTo(linked);
+        cloned.write(cloned.idOf("second"), 0, new byte[] {8});
+        assertThat(TestFiles.get(clone, "d/renamed", CALL)).startsWith(8);
+        assertThat(TestTree.describe(files)).isEqualTo(linked);
+        List.of(files, clone).forEach(this::checkReferences);
+    }
+
+    private void checkReferences(VolumeStore store) {
+        assertThat(VolumeCheck.run(client, store.volume(), false).references().getFaultsList())
                 .isEmpty();
     }
 }
