@@ -37,6 +37,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
@@ -52,6 +54,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class CsiNodeIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    /** Adds the checks that outwait the plugin's timeouts, which take 26 s. */
+    private static final boolean WAITS_FOR_TIMEOUTS = Boolean.getBoolean("csi.timeouts");
 
     @TempDir
     Path directory;
@@ -148,14 +153,87 @@ class CsiNodeIT {
         assertThat(sh("cat three/log | xargs")).isEqualTo("1 2 3");
 
         for (String pod : List.of("one", "two", "reader", "three", "three")) {
-            node().nodeUnpublishVolume(NodeUnpublishVolumeRequest.newBuilder()
-                    .setVolumeId("claim")
-                    .setTargetPath(target(pod))
-                    .build());
+            unpublish(pod);
         }
         assertThat(mounts()).isEmpty();
         assertThat(directory.resolve("pods")).isEmptyDirectory();
         assertThat(directory.resolve("plugins/d/mounts")).isEmptyDirectory();
+    }
+
+    /** The pods of another namespace need a mount of their own, as those of another machine do. */
+    @Test
+    @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void anExclusiveVolumeHasOneWritingMountAndReportsItsFailures() throws Exception {
+        run("plugin");
+        run("daemon");
+        AccessKey key = addKey("FIRST");
+        eventually(() -> publish(exclusive("one", key, "shop")));
+        publish(exclusive("two", key, "shop"));
+        publish(exclusive("reader", key, "shop").setReadonly(true));
+        assertThat(sh("stat -c %d one")).isEqualTo(sh("stat -c %d two")).isNotEqualTo(sh("stat -c %d reader"));
+        assertThat(sh("echo 1 >one/log; sync two; cat reader/log")).isEqualTo("1");
+
+        // If a renewal tells the mount of the quota first, the write itself fails.
+        eventually(() -> {
+            setQuota(1 << 30);
+            sh("echo 1 >one/log; sync one");
+            setQuota(1);
+            sh("echo 2 >>one/log");
+        });
+        assertThat(sh("LC_ALL=C sync one 2>&1 | cat")).contains("quota");
+        assertReportedOnce(exclusive("one", key, "shop"), "the cluster refuses a change");
+        var rival = exclusive("rival", key, "other");
+        if (WAITS_FOR_TIMEOUTS) {
+            keepsARefusedLogAndGivesUpOnARival(rival);
+        }
+        setQuota(1 << 30);
+        assertThat(sh("sync one; cat reader/log | xargs")).isEqualTo("1 2");
+
+        String leases = "/storage/volumes/claim/mounts";
+        String lease = RestClient.json(rest().send("GET", leases, (String) null))
+                .at("/items/0/lease")
+                .asText();
+        RestClient.assertStatus(rest().send("DELETE", leases + "/" + lease, (String) null), 204);
+        assertThat(sh("echo 3 | LC_ALL=C dd of=one/log conv=fsync 2>&1 | cat")).contains("Input/output error");
+        assertReportedOnce(exclusive("one", key, "shop"), "has lost its lease");
+        publish(exclusive("three", key, "shop"));
+        assertThat(sh("echo 4 >>three/log; cat three/log | xargs")).isEqualTo("1 2 4");
+
+        Future<?> waiting = ForkJoinPool.commonPool().submit(() -> publish(rival));
+        await().atMost(PATIENCE)
+                .until(() -> mounts().stream().map(Mounted::device).distinct().count() == 4);
+        unpublish("three");
+        waiting.get();
+        assertThat(sh("cat rival/log | xargs")).isEqualTo("1 2 4");
+    }
+
+    /** No process has the mount, as when its pod crashes again and again. The plugin must not release it. */
+    private void keepsARefusedLogAndGivesUpOnARival(NodePublishVolumeRequest.Builder rival) {
+        Future<?> waiting = ForkJoinPool.commonPool().submit(() -> publish(rival));
+        Path one = Path.of(target("one"));
+        await().during(Duration.ofSeconds(26))
+                .atMost(PATIENCE)
+                .failFast(() -> KernelMounts.isDead(one))
+                .until(() -> true);
+        assertThatThrownBy(waiting::get).hasMessageContaining("the pods of namespace shop on machine");
+    }
+
+    /** The kubelet makes an event of the failure. Further ones would keep it from mounting for new pods. */
+    private void assertReportedOnce(NodePublishVolumeRequest.Builder request, String message) {
+        eventually(() -> assertThatThrownBy(() -> publish(request))
+                .hasMessageStartingWith("FAILED_PRECONDITION")
+                .hasMessageContaining(message));
+        publish(request);
+    }
+
+    private RestClient rest() {
+        return new RestClient(cluster.url());
+    }
+
+    private void setQuota(long bytes) throws Exception {
+        String change = "{\"quota\":{\"bytes\":" + bytes + "}}";
+        RestClient.assertStatus(
+                rest().send("PATCH", "/storage/volumes/claim", change, "Content-Type", "application/json"), 200);
     }
 
     private void sharesOnlyWhatMayBeShared(AccessKey key) throws IOException {
@@ -227,6 +305,19 @@ class CsiNodeIT {
 
     private void publish(NodePublishVolumeRequest.Builder request) {
         node().nodePublishVolume(request.build());
+    }
+
+    private NodePublishVolumeRequest.Builder exclusive(String pod, AccessKey key, String namespace) {
+        var request = request(pod, key).putVolumeContext("exclusive", "true");
+        request.getVolumeCapabilityBuilder().getAccessModeBuilder().setMode(Mode.SINGLE_NODE_MULTI_WRITER);
+        return request.putVolumeContext("csi.storage.k8s.io/pod.namespace", namespace);
+    }
+
+    private void unpublish(String pod) {
+        node().nodeUnpublishVolume(NodeUnpublishVolumeRequest.newBuilder()
+                .setVolumeId("claim")
+                .setTargetPath(target(pod))
+                .build());
     }
 
     private VolumeUsage usage(String pod) {

@@ -39,7 +39,6 @@ import java.util.Random;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -67,6 +66,8 @@ class MountCommandTest {
     private static MountProcess first;
     /** Its daemons behave as on a kernel that cannot send requests again. */
     private static MountProcess second;
+    /** Holds the directory alone/. */
+    private static MountProcess exclusive;
 
     @BeforeAll
     static void mount() throws Exception {
@@ -82,14 +83,18 @@ class MountCommandTest {
         first = new MountProcess(
                 directory.resolve("first"), environment, VOLUME, "--metrics-file=" + directory.resolve("first.prom"));
         second = new MountProcess(directory.resolve("second"), oldKernel, VOLUME);
-        first.awaitMounted();
+        Files.createDirectory(first.awaitMounted().resolve("alone"));
+        exclusive = new MountProcess(directory.resolve("exclusive"), environment, VOLUME + ":alone", "--exclusive");
         second.awaitMounted();
+        exclusive.awaitMounted();
     }
 
     @AfterAll
     static void unmount() throws Exception {
         try (MountProcess one = first;
-                MountProcess other = second) {
+                MountProcess other = second;
+                MountProcess alone = exclusive) {
+            assertThat(alone.stop()).as(alone.messages()).isZero();
             assertThat(one.stop()).as(one.messages()).isZero();
             assertThat(one.path()).isEmptyDirectory();
             assertThat(one.state().resolve("mounts")).isEmptyDirectory();
@@ -139,15 +144,27 @@ class MountCommandTest {
     @ParameterizedTest
     @ValueSource(strings = {"sendfile", "exclusive", "direct", "locks", "idmapped"})
     void callsThatDependOnTheCachesOfTheKernelFollowTheCluster(String check) throws Exception {
+        python("kernel_calls.py", check, first.path(), second.path());
+        Files.deleteIfExists(first.resolve(check));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"link", "tmpfile", "exchange", "seek", "copy", "setuid"})
+    void linksHolesAndCopiesWorkOnASharedMount(String check) throws Exception {
+        python("file_calls.py", check, first.path(), second.path());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"link", "tmpfile", "exchange", "seek", "copy", "setuid"})
+    void linksHolesAndCopiesWorkOnAnExclusiveMount(String check) throws Exception {
+        python("file_calls.py", check, exclusive.path(), second.resolve("alone"));
+    }
+
+    private static void python(String script, String check, Path one, Path other) throws Exception {
         assumeTrue(Files.isExecutable(Path.of("/usr/bin/python3")), "needs /usr/bin/python3");
         assertStatus(json("PATCH", URL, "{'quota':{'bytes':1073741824}}"), 200);
         succeed(new ProcessBuilder(
-                "/usr/bin/python3",
-                "src/test/resources/mounts/kernel_calls.py",
-                check,
-                first.path() + "",
-                second.path() + ""));
-        Files.deleteIfExists(first.resolve(check));
+                "/usr/bin/python3", "src/test/resources/mounts/" + script, check, one + "", other + ""));
     }
 
     /** The reader may also write, so its open does not fetch the former bytes. */
@@ -347,9 +364,7 @@ class MountCommandTest {
         FileChannel file = FileChannel.open(Files.writeString(first.resolve("fenced"), "safe"), WRITE);
         file.lock();
         MountCalls calls = new MountCalls(S3Fixture.api(), S3Fixture.alice(), VOLUME, "");
-        try (Stream<Path> mounts = Files.list(first.state().resolve("mounts"))) {
-            calls.session = new MountCounters(mounts.findAny().orElseThrow()).get(MountCounters.Value.SESSION);
-        }
+        calls.session = new MountCounters(first.stateOfMount()).get(MountCounters.Value.SESSION);
         calls.ok(MountRequest.newBuilder().setCloseSession(CloseSessionCall.getDefaultInstance()));
 
         assertThatIOException().isThrownBy(() -> {

@@ -107,6 +107,13 @@ final class MountProcess implements AutoCloseable {
         await().atMost(LIMIT).until(() -> !daemon.isAlive());
     }
 
+    /** Returns the directory in which the daemons keep the state of the mount. */
+    Path stateOfMount() throws IOException {
+        try (Stream<Path> mounts = Files.list(state().resolve("mounts"))) {
+            return mounts.findAny().orElseThrow();
+        }
+    }
+
     /** Kills the holder, and runs the command again. Then it kills the daemon, so that only the new holder has the mount. */
     void replaceHolderAndDaemon() throws Exception {
         holder.children().forEach(orphans::add);
@@ -119,6 +126,10 @@ final class MountProcess implements AutoCloseable {
     /** Sends SIGTERM, and returns the exit code. */
     int stop() throws InterruptedException {
         holder.destroy();
+        return awaitExit();
+    }
+
+    int awaitExit() throws InterruptedException {
         return holder.waitFor();
     }
 

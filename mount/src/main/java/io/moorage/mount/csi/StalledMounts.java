@@ -96,7 +96,9 @@ final class StalledMounts {
         }
         Set<String> used = MountUsers.devicesInUse(Path.of("/proc"));
         for (Stalled mount : stalled) {
-            if (mount.isConnected() && used.contains(mount.device())) {
+            // A release would give up a refused log, which a larger quota can still save.
+            boolean isRefused = mount.status().served() && mount.status().isFailing();
+            if (mount.isConnected() && (isRefused || used.contains(mount.device()))) {
                 continue;
             }
             int checks = before.getOrDefault(mount.incarnation(), 0) + 1;

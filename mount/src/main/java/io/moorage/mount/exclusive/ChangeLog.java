@@ -206,6 +206,11 @@ final class ChangeLog implements Closeable {
         return isDamaged;
     }
 
+    /** Returns how many changes the cluster has not confirmed, with those that are missing here. */
+    long unconfirmed() {
+        return Math.max(last(), counters.get(Value.LAST_RECORD)) - committed;
+    }
+
     long heapBytes() {
         return heapBytes;
     }

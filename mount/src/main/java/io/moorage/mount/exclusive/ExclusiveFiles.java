@@ -414,11 +414,18 @@ public final class ExclusiveFiles implements MountedTree {
         return sender.problem();
     }
 
+    /** Returns what has become of the changes that the mount could not commit; empty if there are none. */
+    public String loss() {
+        return sender.loss();
+    }
+
     /** {@link #close} sets aside what is left. */
     @Override
     public void drain(Waiter waiter) {
         try {
-            sender.drainAll(waiter);
+            if (mount.lease().current() != 0) {
+                sender.drainAll(waiter);
+            }
         } catch (Errno e) {
             if (e.number() == Errno.EINTR) {
                 throw e;

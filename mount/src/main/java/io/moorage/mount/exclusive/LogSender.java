@@ -72,6 +72,10 @@ final class LogSender implements Closeable {
     private long refusedAt;
     private long countedBytes;
     private long lostBytes;
+    private boolean mayHaveLostChanges;
+
+    /** A call has come without a session. Only that tells a daemon whose state directory was wiped that the mount is not new. */
+    private boolean hasFailedACall;
 
     /** What has become of the records that were given up; empty if there are none. */
     private String loss = "";
@@ -128,8 +132,17 @@ final class LogSender implements Closeable {
 
     private void checkSession() {
         if (!hasSession()) {
+            hasFailedACall = true;
             throw new Errno(Errno.EIO, lostLease());
         }
+    }
+
+    private boolean isLost() {
+        return !hasSession() && (hasFailedACall || knowsKernel());
+    }
+
+    private boolean knowsKernel() {
+        return mount.counters().get(Value.KERNEL_MINOR) != 0;
     }
 
     private static String lostLease() {
@@ -215,7 +228,7 @@ final class LogSender implements Closeable {
 
     synchronized void tick() {
         startIfDue();
-        if (!hasSession() && !isSending && mount.counters().get(Value.KERNEL_MINOR) != 0 && loss.isEmpty()) {
+        if (isLost() && !isSending && loss.isEmpty()) {
             setAside(lostLease());
         }
     }
@@ -318,7 +331,8 @@ final class LogSender implements Closeable {
     }
 
     private void setAside(String reason) {
-        int count = log.records().size();
+        long count = log.unconfirmed();
+        mayHaveLostChanges = count > 0 || !knowsKernel();
         lostBytes += log.storedBytes();
         loss = reason;
         if (count > 0) {
@@ -332,6 +346,11 @@ final class LogSender implements Closeable {
     /** Returns why changes fail, or have been lost; empty if they flow. */
     synchronized String problem() {
         return loss.isEmpty() && refusal != null ? refusal.reason() : loss;
+    }
+
+    /** Returns what has become of the changes that were given up; empty if the cluster has all. */
+    synchronized String loss() {
+        return mayHaveLostChanges ? loss : "";
     }
 
     synchronized long unsentBytes() {
@@ -349,8 +368,8 @@ final class LogSender implements Closeable {
     /** For a mount that has ended. */
     @Override
     public synchronized void close() throws IOException {
-        if (!log.records().isEmpty()) {
-            setAside("the mount has ended before the cluster took all its changes");
+        if (loss.isEmpty() && (isLost() || log.unconfirmed() > 0)) {
+            setAside(isLost() ? lostLease() : "the mount has ended before the cluster took all its changes");
         }
         log.close();
     }

@@ -32,8 +32,8 @@ public final class RefusedLogs {
             return;
         }
         try (ChangeLog log = new ChangeLog(mountDirectory, new MountCounters(mountDirectory), 0)) {
-            if (!log.records().isEmpty()) {
-                int count = log.records().size();
+            long count = log.unconfirmed();
+            if (count > 0) {
                 String fate = keep(mountDirectory, log, "the mount has died with its holder and its daemon");
                 LOG.warn("{} changes of a dead exclusive mount may not have reached the cluster, and {}", count, fate);
             }
@@ -42,15 +42,17 @@ public final class RefusedLogs {
         }
     }
 
-    /** Moves and closes a log. Returns the end of a sentence about its changes. */
+    /** Moves and closes a log, unless a former daemon has kept it. Returns the end of a sentence about its changes. */
     static String keep(Path mountDirectory, ChangeLog log, String reason) {
         Path all = mountDirectory.resolve("../../refused").normalize();
         Path target = all.resolve(mountDirectory.getFileName());
         try (log) {
-            Files.createDirectories(all);
-            Files.move(mountDirectory.resolve(ChangeLog.DIRECTORY), target);
-            describe(log, reason, target.resolve("changes.txt"));
-            deleteOldest(all);
+            if (Files.notExists(target)) {
+                Files.createDirectories(all);
+                Files.move(mountDirectory.resolve(ChangeLog.DIRECTORY), target);
+                describe(log, reason, target.resolve("changes.txt"));
+                deleteOldest(all);
+            }
         } catch (IOException e) {
             LOG.error("Cannot keep the log of {} in {}", mountDirectory, target, e);
         }
@@ -74,6 +76,9 @@ public final class RefusedLogs {
                             + record.dataBytes);
                 }
                 out.write("\n");
+            }
+            if (log.isDamaged()) {
+                out.write("# The log is damaged after change " + log.last() + ". Its files may have later ones.\n");
             }
         }
     }

@@ -206,6 +206,12 @@ final class FuseCalls {
 
     /** fuse_copy_file_range_in */
     private ByteBuffer copy(FuseRequest request) {
+        if (files.stat(request, replies.fileId(request.longAt(16)), false)
+                .stat()
+                .isPrivileged()) {
+            // The kernel then copies by writes. Only those tell whether setuid and setgid must be cleared.
+            throw new Errno(Errno.EOPNOTSUPP);
+        }
         CopyCall.Builder call = CopyCall.newBuilder()
                 .setFromOffset(request.longAt(8))
                 .setToOffset(request.longAt(32))

@@ -125,7 +125,7 @@ public final class ServedMount {
 
     /** Returns what has become of the changes that an exclusive mount could not commit; empty if there are none. */
     public String loss() {
-        return files.lostBytes() > 0 ? files.problem() : "";
+        return files instanceof ExclusiveFiles exclusive ? exclusive.loss() : "";
     }
 
     /** Must be called a few times a second. Never waits for the cluster. */

@@ -160,6 +160,9 @@ class ControllerServiceTest {
                 "cluster          | ''                   | cluster of the StorageClass is missing",
                 "clusterNamespace | a/b                  | clusterNamespace of the StorageClass is 'a/b'",
                 "cluster          | gone                 | StorageCluster storage/gone does not exist",
+                "exclusive        | True                 | exclusive of the StorageClass is 'True'; write",
+                "exclusive        | ''                   | exclusive of the StorageClass is ''",
+                "exclusive        | true                 | accessModes has ReadWriteMany",
                 "volumeSpec       | replica: 3           | field 'replica' is not known",
                 "volumeSpec       | replicas: 2.5        | replicas",
                 "volumeSpec       | compression: zip     | compression",
@@ -175,6 +178,16 @@ class ControllerServiceTest {
                 "INVALID_ARGUMENT",
                 message);
         assertThat(at(Volume.class, "pvc-bad").get()).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void onlyAnExclusiveClassPassesItsParameterToTheMachines(boolean isExclusive) {
+        var request = request("pvc-exclusive-" + isExclusive).putParameters("exclusive", "" + isExclusive);
+        request.getVolumeCapabilitiesBuilder(0).getAccessModeBuilder().setMode(AccessMode.Mode.SINGLE_NODE_WRITER);
+        provision(request);
+        assertThat(controller.createVolume(request.build()).getVolume().getVolumeContextMap())
+                .isEqualTo(isExclusive ? Map.of("exclusive", "true") : Map.of());
     }
 
     @Test

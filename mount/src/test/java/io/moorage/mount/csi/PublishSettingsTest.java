@@ -91,6 +91,30 @@ class PublishSettingsTest {
                 .isFalse();
     }
 
+    @Test
+    void isExclusiveOnlyForThePodsOfOneMachineThatWrite() {
+        MountSettings first = read(request -> exclusive(request));
+        assertThat(first.exclusiveHolder()).isEqualTo("the pods of namespace shop on machine m1");
+        assertThat(PublishSettings.canShare(first, read(request -> exclusive(request))))
+                .isTrue();
+        assertThat(List.of(
+                        read(request -> {}),
+                        read(request -> request.putVolumeContext("exclusive", "false")),
+                        read(request -> exclusive(request).setReadonly(true))))
+                .noneMatch(other -> other.isExclusive() || PublishSettings.canShare(first, other));
+        assertRefused(request -> request.putVolumeContext("exclusive", "true"), "accessModes has ReadWriteMany");
+        for (String odd : List.of("", "TRUE", "yes", "1", "true ")) {
+            assertRefused(
+                    request -> exclusive(request).putVolumeContext("exclusive", odd),
+                    "exclusive of the PersistentVolume is '" + odd + "'");
+        }
+    }
+
+    private static NodePublishVolumeRequest.Builder exclusive(NodePublishVolumeRequest.Builder request) {
+        request.getVolumeCapabilityBuilder().getAccessModeBuilder().setMode(Mode.SINGLE_NODE_WRITER);
+        return request.putVolumeContext("exclusive", "true");
+    }
+
     private static void assertRefused(Consumer<NodePublishVolumeRequest.Builder> change, String message) {
         assertThatThrownBy(() -> read(change))
                 .hasMessageStartingWith("INVALID_ARGUMENT")
