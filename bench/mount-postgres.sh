@@ -25,7 +25,7 @@ mount_volume() {
 }
 start_postgres() { as_nobody pg_ctl start --silent --timeout 300 --log "$work/run/log" --options "-k $PGHOST -c listen_addresses="; }
 end_postgres() { pkill -KILL --full "postgres.*$PGHOST" || true; }
-trap 'end_postgres; umount --lazy "$work/mount" 2>/dev/null; finish' EXIT
+trap 'end_postgres; umount --force --lazy "$work/mount" 2>/dev/null; finish' EXIT
 
 # pgbench logs a line when it has got the answer to a COMMIT.
 load() { pgbench --no-vacuum --client 4 --time "$seconds" --log --log-prefix "$work/commits" 2>&1 | grep -E '^tps|aborted' | head -n 1; }

@@ -1,5 +1,6 @@
 package io.moorage.mount;
 
+import io.moorage.mount.control.ControlMessage;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -66,6 +67,8 @@ public final class DaemonLauncher {
             return false;
         }
         startedAt = System.nanoTime();
+        // Without it no daemon could start, and the calls of programs would wait for ever.
+        ControlMessage.createStateDirectory(command.directory().toPath());
         process = command.start();
         return true;
     }
