@@ -26,10 +26,10 @@ final class DeferredNames {
     private final LogSender sender;
     private final TreeCache cache;
     private final CallRunner calls;
-    private final OpenFiles openFiles;
+    private final ExclusiveHandles openFiles;
     private long lastFileId;
 
-    DeferredNames(LogSender sender, TreeCache cache, CallRunner calls, OpenFiles openFiles) {
+    DeferredNames(LogSender sender, TreeCache cache, CallRunner calls, ExclusiveHandles openFiles) {
         this.sender = sender;
         this.cache = cache;
         this.calls = calls;
@@ -266,7 +266,7 @@ final class DeferredNames {
         });
     }
 
-    /** Frees a file that {@link OpenFiles} may have kept, unless it is open again or has a name. */
+    /** Frees a file that {@link ExclusiveHandles} may have kept, unless it is open again or has a name. */
     void release(long fileId) {
         if (!openFiles.isOpen(fileId)) {
             Node file = cache.node(fileId);

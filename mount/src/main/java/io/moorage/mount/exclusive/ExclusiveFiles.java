@@ -51,7 +51,7 @@ public final class ExclusiveFiles implements MountedTree {
     private final LogSender sender;
     private final TreeCache cache;
     private final CallRunner calls;
-    private final OpenFiles openFiles;
+    private final ExclusiveHandles openFiles;
     private final ParkedWrites parked;
     private final DeferredNames names;
     private final DeferredWrites writes;
@@ -66,7 +66,7 @@ public final class ExclusiveFiles implements MountedTree {
         sender = new LogSender(mount);
         cache = new TreeCache(mount, sender);
         calls = new CallRunner(mount, sender, cache);
-        openFiles = new OpenFiles(mount);
+        openFiles = new ExclusiveHandles(mount);
         LogRecord.Header last = sender.log().newest();
         parked = new ParkedWrites(mount, last == null ? 0 : last.requestId());
         names = new DeferredNames(sender, cache, calls, openFiles);
@@ -164,7 +164,7 @@ public final class ExclusiveFiles implements MountedTree {
     public Created create(Caller caller, CreateCall.Builder call, Access access) {
         boolean wasDone = calls.wasDone(caller);
         return calls.change(caller, () -> {
-            OpenFiles.Handle earlier = openFiles.find(caller.id());
+            ExclusiveHandles.Handle earlier = openFiles.find(caller.id());
             Node file;
             if (earlier != null) {
                 file = cache.node(earlier.fileId());
@@ -225,7 +225,7 @@ public final class ExclusiveFiles implements MountedTree {
                         openFiles.open(caller, cache.existing(fileId).id).number(), true));
     }
 
-    private OpenFiles.Handle handle(long number) {
+    private ExclusiveHandles.Handle handle(long number) {
         synchronized (sender) {
             return openFiles.get(number);
         }
@@ -348,7 +348,7 @@ public final class ExclusiveFiles implements MountedTree {
     @Override
     public void release(long number) {
         synchronized (sender) {
-            OpenFiles.Handle handle = openFiles.find(number);
+            ExclusiveHandles.Handle handle = openFiles.find(number);
             if (handle != null) {
                 openFiles.close(handle);
                 if (openFiles.nextToRelease() == handle.fileId()

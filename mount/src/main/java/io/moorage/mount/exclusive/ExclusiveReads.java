@@ -54,7 +54,8 @@ final class ExclusiveReads implements Listings.Source {
         this.buffers = mount.budget().replies();
     }
 
-    void read(Waiter waiter, OpenFiles.Handle handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
+    void read(
+            Waiter waiter, ExclusiveHandles.Handle handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
         long fileId = handle.fileId();
         Plan plan = calls.read(waiter, () -> plan(waiter, cache.existing(fileId), offset, length));
         if (plan.unsent != null) {

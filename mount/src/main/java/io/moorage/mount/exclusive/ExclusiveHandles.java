@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>They are stored for the next daemon. The last slot of a kept file stays until its release is logged.
  */
 @NullMarked
-final class OpenFiles {
+final class ExclusiveHandles {
     private static final int CAPACITY = 32_768;
 
     /** Fields of a slot. Its key is the handle, which is the id of the call that has opened it. */
@@ -46,7 +46,7 @@ final class OpenFiles {
     /** The slots of kept files that are no longer open, by file id. */
     private final Map<Long, Integer> closed = new LinkedHashMap<>();
 
-    OpenFiles(MountContext mount) throws IOException {
+    ExclusiveHandles(MountContext mount) throws IOException {
         this.budget = mount.budget();
         this.slots = new SlotFile(mount.directory().resolve("open-files"), 3 * Long.BYTES, CAPACITY);
         for (int slot : slots.usedSlots()) {
