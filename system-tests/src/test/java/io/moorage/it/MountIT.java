@@ -91,7 +91,7 @@ class MountIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"pjdfstest", "fsx", "git", "rsync", "tar", "maven", "sqlite"})
+    @ValueSource(strings = {"pjdfstest", "fsx", "git", "rsync", "links", "tar", "maven", "sqlite"})
     void programsWork(String check) throws Exception {
         Path log = directory.resolve(check + ".log");
         int status = new ProcessBuilder(
