@@ -87,7 +87,7 @@ public final class Transfers implements AutoCloseable {
                 }
             } catch (Error e) {
                 // Otherwise only this thread would end, and the command would succeed without these files.
-                fatal.compareAndSet(null, Failure.of(ExitCode.FAILED, path + ": " + e, e));
+                fatal.compareAndSet(null, Failure.of(ExitCode.FAILED, path + ": " + Reasons.of(e), e));
             } finally {
                 permits.release(weight);
             }
