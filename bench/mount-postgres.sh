@@ -9,10 +9,11 @@ set -euo pipefail
 home=$(cd "$(dirname "$0")/.." && pwd)
 # shellcheck source=bench/servers.sh
 . "$home/bench/servers.sh"
-seconds=${1:-20} acknowledged=0
+seconds=${1:-20}
 export MOORAGE_DATA=$work/moorage PGHOST=$work/run PGUSER=nobody PGDATABASE=postgres PGDATA=$work/mount/db
 
 die() { echo "FAILED: $*" >&2 && exit 1; }
+# PostgreSQL refuses to run as root, so it runs as the Unix user "nobody".
 as_nobody() { (cd / && setpriv --reuid nobody --regid nogroup --clear-groups "$@"); }
 ask() { psql --no-psqlrc --tuples-only --no-align --command "$1"; }
 kill_daemon() { pkill -KILL --parent "$holder"; }
@@ -21,7 +22,7 @@ mount_volume() {
   "$home/moorage" mount db "$work/mount" --exclusive --allow-other --state-directory "$work/state" &
   holder=$!
   pids+=("$holder")
-  until mountpoint -q "$work/mount"; do kill -0 "$holder" && sleep 0.2; done
+  until mountpoint -q "$work/mount"; do kill -0 "$holder" || die "moorage mount has exited"; sleep 0.2; done
 }
 start_postgres() { as_nobody pg_ctl start --silent --timeout 300 --log "$work/run/log" --options "-k $PGHOST -c listen_addresses="; }
 end_postgres() { pkill -KILL --full "postgres.*$PGHOST" || true; }
@@ -30,8 +31,8 @@ trap 'end_postgres; umount --force --lazy "$work/mount" 2>/dev/null; finish' EXI
 # pgbench logs a line when it has got the answer to a COMMIT.
 load() { pgbench --no-vacuum --client 4 --time "$seconds" --log --log-prefix "$work/commits" 2>&1 | grep -E '^tps|aborted' | head -n 1; }
 check() {
+  local acknowledged stored
   acknowledged=$(cat "$work"/commits.* | wc -l)
-  local stored
   stored=$(ask 'select count(*) from pgbench_history')
   echo "$acknowledged transactions were acknowledged, and $stored are stored"
   [ "$stored" -ge "$acknowledged" ] || die "transactions are lost"
