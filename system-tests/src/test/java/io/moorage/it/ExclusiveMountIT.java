@@ -23,10 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
@@ -52,8 +48,6 @@ class ExclusiveMountIT {
     /** Raise it to search for longer. */
     private static final int ROUNDS = Integer.getInteger("mount.rounds", 1);
 
-    private record Worker(Future<?> task, AtomicInteger rounds) {}
-
     @TempDir
     static Path directory;
 
@@ -61,9 +55,8 @@ class ExclusiveMountIT {
     private static RestClient rest;
 
     private final List<MountProcess> mounts = new ArrayList<>();
-    private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final List<Worker> workers = new ArrayList<>();
-    private volatile boolean isOver;
+    /** The first of two steps may have begun before a kill. */
+    private final RepeatingWorkers workers = new RepeatingWorkers(2);
 
     @BeforeAll
     static void start() throws Exception {
@@ -82,8 +75,7 @@ class ExclusiveMountIT {
 
     @AfterEach
     void unmount() throws Exception {
-        isOver = true;
-        threads.shutdown();
+        workers.close();
         for (MountProcess mount : mounts) {
             mount.close();
         }
@@ -94,35 +86,30 @@ class ExclusiveMountIT {
     void othersSeePrefixesAndAnFsyncOutlastsEveryProcess() throws Exception {
         MountProcess mount = hold("killed");
         PrefixWorkload workload = new PrefixWorkload(mount.path());
-        repeat(() -> {
+        workers.repeat(number -> {
             for (int step = 0; step < 100; step++) {
                 workload.step();
             }
             workload.sync();
-            return null;
         });
         AtomicInteger read = new AtomicInteger();
-        repeat(() -> {
+        workers.repeat(number -> {
             for (String name : PrefixWorkload.NAMES) {
                 int from = Math.max(read.get(), workload.synced());
                 List<Integer> pages = pagesAt("killed/" + name);
                 read.set(workload.find(from, name + "=" + pages, state -> Objects.equals(state.get(name), pages)));
             }
-            return null;
         });
         AtomicInteger snapshots = new AtomicInteger();
-        repeat(() -> {
+        workers.repeat(number -> {
             int from = Math.max(read.get(), workload.synced());
             Map<String, List<Integer>> seen = stateOfSnapshot("s" + snapshots.incrementAndGet());
-            return workload.find(from, seen, seen::equals);
+            workload.find(from, seen, seen::equals);
         });
         for (int round = 0; round < ROUNDS; round++) {
             killEachKindOfProcess(mount);
         }
-        isOver = true;
-        for (Worker worker : workers) {
-            worker.task().get();
-        }
+        workers.finish();
 
         for (int step = 0; step < 20; step++) {
             workload.step();
@@ -138,20 +125,20 @@ class ExclusiveMountIT {
 
     private void killEachKindOfProcess(MountProcess mount) throws Exception {
         for (boolean kills : List.of(true, false)) {
-            awaitProgress();
+            workers.awaitProgress();
             mount.endDaemon(kills);
         }
-        awaitProgress();
+        workers.awaitProgress();
         cluster.process("local-api-0").destroyForcibly();
         mount.endDaemon(true);
-        awaitProgress();
+        workers.awaitProgress();
         cluster.process(cluster.leaderOf(VOLUME)).destroyForcibly();
-        awaitProgress();
+        workers.awaitProgress();
         cluster.run("status", "--wait", "120s").succeeded();
     }
 
     @Test
-    void nobodyElseWritesUntilTheMountHasEnded() throws Exception {
+    void otherWritersAreRefusedUntilTheMountHasEnded() throws Exception {
         MountProcess shared = start("shared", VOLUME);
         MountProcess mount = hold("alone");
         String holder = mount.path().toString();
@@ -346,31 +333,5 @@ class ExclusiveMountIT {
                         () -> rest.send(
                                 method, path, body, "Content-Type", "application/json", "X-Consistency", "strong"),
                         response -> response.statusCode() != 503);
-    }
-
-    private void repeat(Callable<?> round) {
-        AtomicInteger rounds = new AtomicInteger();
-        Future<?> task = threads.submit(() -> {
-            for (; !isOver; rounds.incrementAndGet()) {
-                round.call();
-            }
-            return null;
-        });
-        workers.add(new Worker(task, rounds));
-    }
-
-    /** Waits until each worker has begun and finished a round. */
-    private void awaitProgress() throws Exception {
-        List<Integer> goals =
-                workers.stream().map(worker -> worker.rounds().get() + 2).toList();
-        for (int i = 0; i < goals.size(); i++) {
-            Worker worker = workers.get(i);
-            int goal = goals.get(i);
-            await().atMost(PATIENCE)
-                    .until(() -> worker.task().isDone() || worker.rounds().get() >= goal);
-            if (worker.task().isDone()) {
-                worker.task().get();
-            }
-        }
     }
 }

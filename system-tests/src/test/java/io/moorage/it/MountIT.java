@@ -5,7 +5,6 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.moorage.cli.cluster.ClusterDirectory;
@@ -17,13 +16,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -49,8 +44,6 @@ class MountIT {
     /** Raise it to search for longer. */
     private static final int ROUNDS = Integer.getInteger("mount.rounds", 1);
 
-    private record Worker(Future<?> task, AtomicInteger steps) {}
-
     @TempDir
     static Path directory;
 
@@ -58,9 +51,7 @@ class MountIT {
     private static MountProcess first;
     private static MountProcess second;
 
-    private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final List<Worker> workers = new ArrayList<>();
-    private volatile boolean over;
+    private final RepeatingWorkers workers = new RepeatingWorkers(9);
 
     @BeforeAll
     static void start() throws Exception {
@@ -86,8 +77,7 @@ class MountIT {
 
     @AfterEach
     void stopWorkers() {
-        over = true;
-        threads.shutdown();
+        workers.close();
     }
 
     @ParameterizedTest
@@ -144,19 +134,16 @@ class MountIT {
             for (int seed = 1; seed <= 3; seed++) {
                 MountWorkload workload = new MountWorkload(seed, mounts, s3, VOLUME);
                 workloads.add(workload);
-                repeat(step -> workload.step());
+                workers.repeat(step -> workload.step());
             }
             Files.write(first.resolve("counter"), new byte[Integer.BYTES]);
-            AtomicInteger ofFirst = repeat(step -> countAndLog(first, logOfFirst, "first " + step));
-            AtomicInteger ofSecond = repeat(step -> countAndLog(second, logOfSecond, "second " + step));
+            AtomicInteger ofFirst = workers.repeat(step -> countAndLog(first, logOfFirst, "first " + step));
+            AtomicInteger ofSecond = workers.repeat(step -> countAndLog(second, logOfSecond, "second " + step));
 
             for (int round = 0; round < ROUNDS; round++) {
                 killEachKindOfProcess();
             }
-            over = true;
-            for (Worker worker : workers) {
-                worker.task().get();
-            }
+            workers.finish();
 
             for (MountWorkload workload : workloads) {
                 workload.verifyAll();
@@ -174,17 +161,17 @@ class MountIT {
 
     private void killEachKindOfProcess() throws Exception {
         for (MountProcess mount : List.of(first, second, first, second)) {
-            awaitProgress();
+            workers.awaitProgress();
             mount.endDaemon(true);
         }
-        awaitProgress();
+        workers.awaitProgress();
         second.endDaemon(false);
-        awaitProgress();
+        workers.awaitProgress();
         cluster.process(API_SERVER).destroyForcibly();
         first.endDaemon(true);
-        awaitProgress();
+        workers.awaitProgress();
         cluster.process(cluster.leaderOf(VOLUME)).destroyForcibly();
-        awaitProgress();
+        workers.awaitProgress();
         cluster.run("status", "--wait", "120s").succeeded();
     }
 
@@ -204,36 +191,5 @@ class MountIT {
         assertThat(lines.stream().filter(line -> line.startsWith(prefix)))
                 .containsExactlyElementsOf(
                         IntStream.range(0, count).mapToObj(i -> prefix + i).toList());
-    }
-
-    private interface Step {
-        void run(int number) throws IOException;
-    }
-
-    /** Starts a worker, and returns the number of its finished steps. */
-    private AtomicInteger repeat(Step step) {
-        AtomicInteger done = new AtomicInteger();
-        workers.add(new Worker(
-                threads.submit(() -> {
-                    for (; !over; done.incrementAndGet()) {
-                        step.run(done.get());
-                    }
-                    return null;
-                }),
-                done));
-        return done;
-    }
-
-    private void awaitProgress() throws Exception {
-        int[] before = workers.stream().mapToInt(worker -> worker.steps().get()).toArray();
-        for (int i = 0; i < before.length; i++) {
-            Worker worker = workers.get(i);
-            int goal = before[i] + 8;
-            await().atMost(Duration.ofMinutes(2))
-                    .until(() -> worker.task().isDone() || worker.steps().get() > goal);
-            if (worker.task().isDone()) {
-                worker.task().get();
-            }
-        }
     }
 }
