@@ -1,10 +1,12 @@
 package io.moorage.protocol;
 
 import io.moorage.protocol.v1.CreateCall;
+import io.moorage.protocol.v1.ExtendedAttribute;
 import io.moorage.protocol.v1.FileTimestamp;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.PosixFieldsOrBuilder;
 import java.time.Instant;
+import java.util.Collection;
 import org.jspecify.annotations.NullMarked;
 
 /** The bits of {@code st_mode}, as inode(7) has them, and the conversion of file times. */
@@ -56,6 +58,13 @@ public final class FileModes {
         return Instant.ofEpochSecond(
                 Math.max(Instant.MIN.getEpochSecond(), Math.min(Instant.MAX.getEpochSecond(), time.getSeconds())),
                 time.getNanos());
+    }
+
+    /** Returns the size that {@link StoreLimits#MAX_ATTRIBUTE_BYTES} limits. */
+    public static int attributeBytes(Collection<ExtendedAttribute> attributes) {
+        return attributes.stream()
+                .mapToInt(ExtendedAttribute::getSerializedSize)
+                .sum();
     }
 
     /** Returns the tag that the hard links of a file share; 0 = none. */

@@ -73,9 +73,7 @@ record PosixBody(
         if (attributes != null) {
             new TreeMap<>(attributes).forEach((name, value) -> fields.addAttributes(attribute(name, value)));
         }
-        int bytes = fields.getAttributesList().stream()
-                .mapToInt(ExtendedAttribute::getSerializedSize)
-                .sum();
+        int bytes = FileModes.attributeBytes(fields.getAttributesList());
         if (bytes > StoreLimits.MAX_ATTRIBUTE_BYTES) {
             throw Problem.invalid("posix.attributes have " + bytes + " bytes; at most "
                     + StoreLimits.MAX_ATTRIBUTE_BYTES + " are allowed");

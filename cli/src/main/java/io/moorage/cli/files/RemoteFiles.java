@@ -166,13 +166,7 @@ public final class RemoteFiles {
      */
     public void forEach(RemotePath directory, boolean recursive, Visitor visitor) throws IOException {
         String base = directory.directory().url("recursive=" + recursive, "startAfter=");
-        String after = "";
-        JsonNode page;
-        do {
-            page = api.get(base + PercentCoding.encode(after));
-            visitInOrder(page, visitor);
-            after = page.path("next").asText();
-        } while (page.path("truncated").asBoolean());
+        visitPages(after -> api.get(base + PercentCoding.encode(after)), visitor);
     }
 
     /**
@@ -182,23 +176,36 @@ public final class RemoteFiles {
      * @param wantsContents asked before each page
      */
     void forEachWithContents(RemotePath directory, BooleanSupplier wantsContents, Visitor visitor) throws IOException {
+        visitPages(
+                after -> {
+                    String url = directory
+                            .directory()
+                            .url(
+                                    "recursive=true",
+                                    "contents=" + wantsContents.getAsBoolean(),
+                                    "limit=" + PAGE_WITH_CONTENTS,
+                                    "startAfter=" + PercentCoding.encode(after));
+                    ByteArrayOutputStream body = new ByteArrayOutputStream();
+                    // Unlike ApiClient.get, this counts arriving bytes as progress: under a rate limit a page can take
+                    // minutes.
+                    api.call(() -> ApiRequest.of("GET", url), (response, activity) -> {
+                        body.reset();
+                        return new SinkSubscriber(Channels.newChannel(body)::write, activity);
+                    });
+                    return JsonText.parse(body.toByteArray());
+                },
+                visitor);
+    }
+
+    private interface Pages {
+        JsonNode after(String key) throws IOException;
+    }
+
+    private static void visitPages(Pages pages, Visitor visitor) throws IOException {
         String after = "";
         JsonNode page;
         do {
-            String url = directory
-                    .directory()
-                    .url(
-                            "recursive=true",
-                            "contents=" + wantsContents.getAsBoolean(),
-                            "limit=" + PAGE_WITH_CONTENTS,
-                            "startAfter=" + PercentCoding.encode(after));
-            ByteArrayOutputStream body = new ByteArrayOutputStream();
-            // Unlike ApiClient.get, this counts arriving bytes as progress: under a rate limit a page can take minutes.
-            api.call(() -> ApiRequest.of("GET", url), (response, activity) -> {
-                body.reset();
-                return new SinkSubscriber(Channels.newChannel(body)::write, activity);
-            });
-            page = JsonText.parse(body.toByteArray());
+            page = pages.after(after);
             visitInOrder(page, visitor);
             after = page.path("next").asText();
         } while (page.path("truncated").asBoolean());

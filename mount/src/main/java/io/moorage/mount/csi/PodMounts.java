@@ -84,30 +84,37 @@ final class PodMounts {
             // do not wait.
             MountInfo info = holder.describe(wanted);
             boolean isWritable = !wanted.readOnly() && info.getReadOnlyReason().isEmpty();
-            Waiter patience = Waiter.upTo(HOLDER_PATIENCE);
-            while (true) {
-                try {
-                    bind(
-                            PublishSettings.noting(info, wanted),
-                            target,
-                            present,
-                            isForOnePod,
-                            isWritable ? fsGroup : OptionalInt.empty());
-                    break;
-                } catch (MountException e) {
-                    if (e.kind() != MountException.Kind.BUSY || !wanted.isExclusive() || patience.hasGivenUp()) {
-                        throw e;
-                    }
-                }
-                // Lets the calls for other volumes take the lock.
-                Waiter.upTo(HOLDER_PATIENCE).sleep(100);
-            }
+            bindWhenFree(
+                    PublishSettings.noting(info, wanted),
+                    target,
+                    present,
+                    isForOnePod,
+                    isWritable ? fsGroup : OptionalInt.empty());
         }
         try {
             fsGroups.await(target, FS_GROUP_PATIENCE);
         } catch (IOException e) {
             unpublish(target);
             throw e;
+        }
+    }
+
+    /** Retries {@link #bind} while another exclusive mount holds the directory, for up to {@link #HOLDER_PATIENCE}. */
+    private void bindWhenFree(
+            MountSettings wanted, Path target, Optional<Mounted> present, boolean isForOnePod, OptionalInt fsGroup)
+            throws IOException, MountException {
+        Waiter patience = Waiter.upTo(HOLDER_PATIENCE);
+        while (true) {
+            try {
+                bind(wanted, target, present, isForOnePod, fsGroup);
+                return;
+            } catch (MountException e) {
+                if (e.kind() != MountException.Kind.BUSY || !wanted.isExclusive() || patience.hasGivenUp()) {
+                    throw e;
+                }
+            }
+            // Lets the calls for other volumes take the lock.
+            Waiter.upTo(HOLDER_PATIENCE).sleep(100);
         }
     }
 

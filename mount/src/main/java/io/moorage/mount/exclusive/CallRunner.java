@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Runs the calls of an exclusive mount under its lock, and logs their changes. Thread-safe.
  *
  * <p>A call first checks everything, which may throw {@link TreeCache.Missing} and begin again, and then calls {@link #log} once. The
- * program is told that the change has succeeded, so the checks must refuse all that the cluster would. Where they cannot, the change is
+ * daemon acknowledges a change before its commit, so the checks must refuse all that the cluster would. Where they cannot, the change is
  * <em>tentative</em>: it is the last record until the cluster has answered, and only then has its effect on the cache.
  *
  * <p>The quota is checked by arithmetic: what the cluster has reported, less the growth of all uncommitted records.

@@ -128,10 +128,7 @@ final class DeferredWrites {
                 throw new Errno(Errno.EINVAL);
             }
             attributes.add(change.getSetAttribute());
-            if (attributes.stream()
-                            .mapToInt(ExtendedAttribute::getSerializedSize)
-                            .sum()
-                    > StoreLimits.MAX_ATTRIBUTE_BYTES) {
+            if (FileModes.attributeBytes(attributes) > StoreLimits.MAX_ATTRIBUTE_BYTES) {
                 throw new Errno(Errno.ENOSPC);
             }
             attributes.sort(Comparator.comparing(ExtendedAttribute::getName));

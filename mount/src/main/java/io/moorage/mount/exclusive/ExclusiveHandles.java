@@ -5,6 +5,7 @@ import com.google.common.collect.Multiset;
 import io.moorage.mount.budget.DaemonBudget;
 import io.moorage.mount.files.Caller;
 import io.moorage.mount.files.MountContext;
+import io.moorage.mount.files.MountedTree;
 import io.moorage.mount.files.ReadAhead;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.state.SlotFile;
@@ -97,7 +98,7 @@ final class ExclusiveHandles {
     Handle get(long number) {
         Handle handle = handles.get(number);
         if (handle == null) {
-            throw new Errno(Errno.EIO, "an open file is unknown; the state directory must outlive its daemon");
+            throw MountedTree.unknownHandle();
         }
         return handle;
     }

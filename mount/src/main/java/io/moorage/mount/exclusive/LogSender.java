@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  *   <li><em>Recovering</em>, in a new daemon: calls wait until the cluster has the inherited records, because the cache knows none.
  *   <li><em>Flowing</em>: a batch leaves when a call waits for it, when it is large, or when its first record is 300 ms old.
  *   <li><em>Refused</em>: the cluster does not take the first record, so it cannot take any. It is tried again every 2 s.
- *   <li><em>Lost</em>, for good: the session has ended. The records go to the {@link RefusedLogs}, and all calls fail.
+ *   <li><em>Lost</em>, a terminal state: the session has ended. The records go to the {@link RefusedLogs}, and all calls fail.
  * </ul>
  */
 @NullMarked

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The files and names that an exclusive mount knows, within its share of 24 MiB. Guarded by the mount's lock, except {@link #list}.
  *
- * <p>Nothing expires, because nobody else writes. Whatever an uncommitted record has touched stays here. So the cluster is right about all
+ * <p>Nothing expires, because the lease excludes other writers. Whatever an uncommitted record has touched stays here. So the cluster is right about all
  * that is missing, and an answer of the cluster never replaces what is cached. One race remains: while an answer is on its way, its file may
  * be loaded by another call, changed, committed and evicted. Hence an answer is dropped if a change that it may lack was evicted.
  */

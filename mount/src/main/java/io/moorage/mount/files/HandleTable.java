@@ -115,7 +115,7 @@ final class HandleTable {
     Handle get(long number) {
         Handle handle = handles.get(number);
         if (handle == null) {
-            throw new Errno(Errno.EIO, "an open file is unknown; the state directory must outlive its daemon");
+            throw MountedTree.unknownHandle();
         }
         return handle;
     }

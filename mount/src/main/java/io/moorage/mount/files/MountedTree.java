@@ -1,6 +1,7 @@
 package io.moorage.mount.files;
 
 import com.google.protobuf.ByteString;
+import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.CopyCall;
 import io.moorage.protocol.v1.CreateCall;
@@ -40,6 +41,10 @@ public interface MountedTree extends Closeable {
     record Opened(long handle, boolean keepsPages) {}
 
     record Created(Shown file, Opened opened) {}
+
+    static Errno unknownHandle() {
+        return new Errno(Errno.EIO, "an open file is unknown; the state directory must outlive its daemon");
+    }
 
     /** Must be called a few times a second. Never waits. */
     void tick();

@@ -100,7 +100,7 @@ final class ModelledCalls {
         return Objects.requireNonNullElse(any(file -> file.id == id), model.root);
     }
 
-    /** Fills a small cache with a file that nobody else sees. */
+    /** Opens and closes an O_TMPFILE, which adds a node to the cache and leaves the tree unchanged. */
     void useUnnamedFile() {
         ByteBuffer reply =
                 call(51, model.root, named(struct(16).putInt(KernelModel.O_RDWR).putInt(FileModes.REGULAR), "/"));

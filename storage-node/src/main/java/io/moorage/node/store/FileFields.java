@@ -168,9 +168,7 @@ final class FileFields {
             } else if (!existed && change.getAttributeMustExist()) {
                 throw noAttribute(name);
             }
-            int bytes = attributes.values().stream()
-                    .mapToInt(ExtendedAttribute::getSerializedSize)
-                    .sum();
+            int bytes = FileModes.attributeBytes(attributes.values());
             if (bytes > StoreLimits.MAX_ATTRIBUTE_BYTES) {
                 throw new MountRefusal(
                         MountError.MOUNT_ERROR_NO_SPACE,
