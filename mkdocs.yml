@@ -61,6 +61,7 @@ nav:
       - reference/jobs.md
       - reference/configuration.md
       - reference/input.md
+      - glossary.md
       - Custom resources:
           - reference/resources/README.md
           - reference/resources/storagecluster.md
@@ -72,6 +73,7 @@ nav:
           - reference/resources/storageuser.md
   - Explanation:
       - architecture.md
+      - consistency.md
       - reliability.md
       - mounts.md
       - exclusive-mounts.md
