@@ -42,6 +42,8 @@ nav:
       - how-to/go-back-in-time.md
       - how-to/restore-kubernetes-resources.md
       - how-to/back-up-and-restore.md
+      - how-to/restore-a-backup.md
+      - how-to/lock-backups.md
       - how-to/replicate-to-a-second-site.md
       - how-to/move-cold-data-to-an-object-store.md
       - how-to/use-workload-identity.md
