@@ -32,6 +32,8 @@ nav:
   - How to:
       - how-to/use-the-console.md
       - how-to/run-on-kubernetes.md
+      - how-to/configure-pods.md
+      - how-to/operate-a-cluster.md
       - how-to/deny-traffic-by-default.md
       - how-to/upgrade.md
       - how-to/come-from-minio.md
