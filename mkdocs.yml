@@ -58,7 +58,9 @@ nav:
   - Reference:
       - reference/cli.md
       - reference/rest.md
+      - reference/rest-administration.md
       - reference/s3.md
+      - reference/s3-buckets.md
       - reference/kv.md
       - reference/csi.md
       - reference/mountable-volumes.md
