@@ -36,6 +36,7 @@ nav:
       - how-to/operate-a-cluster.md
       - how-to/deny-traffic-by-default.md
       - how-to/upgrade.md
+      - how-to/upgrade-a-development-build.md
       - how-to/come-from-minio.md
       - how-to/mount-a-volume.md
       - how-to/encrypt-a-volume.md
