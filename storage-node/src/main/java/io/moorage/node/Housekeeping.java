@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -34,6 +35,11 @@ final class Housekeeping implements AutoCloseable {
     private static final long SLOW_ROUND_MS =
             TimeScale.pause(Duration.ofSeconds(5)).toMillis();
 
+    /** Pause between the runs of a job while the node is idle; and that of a node without peers. */
+    private static final long IDLE_MS = TimeScale.pause(Duration.ofSeconds(2)).toMillis();
+
+    private static final long SOLE_IDLE_MS = 10_000;
+
     private interface Job {
         void run() throws Exception;
     }
@@ -43,6 +49,7 @@ final class Housekeeping implements AutoCloseable {
     private final Checkpoints checkpoints;
     private final NodeConfig config;
     private final ScheduledExecutorService scheduler;
+    private final PeriodicJobs jobs;
     private final PeerClient peers;
     private long lastAuditNanos = System.nanoTime();
 
@@ -52,28 +59,35 @@ final class Housekeeping implements AutoCloseable {
         this.space = space;
         this.checkpoints = checkpoints;
         this.config = config;
-        this.scheduler = new ScheduledThreadPoolExecutor(6, DaemonThreads.named("housekeeping"));
+        this.scheduler = new ScheduledThreadPoolExecutor(
+                6, DaemonThreads.named("housekeeping"), new ThreadPoolExecutor.DiscardPolicy());
+        this.jobs = new PeriodicJobs(
+                (task, delayMs) -> scheduler.schedule(task, delayMs, TimeUnit.MILLISECONDS),
+                () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
     }
 
     void start() {
-        everyMillis(LeaderWatch.PERIOD_MS, "watching leaders", raft.leaderWatch()::run);
-        everyMillis(1000, "checking free space and failed replicas", this::checkReplicas);
-        everyMillis(1000, "reconnecting to other nodes", peers::reconnect);
-        everyMillis(1000, "looking up the addresses of other nodes", raft::checkPeerAddresses);
-        everyMillis(500, "asking for the keys of locked replicas", raft.encrypted()::maintain);
-        everyMillis(1000, "downloading missing extents", this::repair);
-        everyMillis(SLOW_ROUND_MS, "freeing extents", this::freeExtents);
-        everyMillis(SLOW_ROUND_MS, "checking for superseded groups", raft::checkSupersession);
+        raft.onActivity(jobs::wake);
+        if (!config.network().isInProcess()) {
+            everyMillis(1000, "reconnecting to other nodes", peers::reconnect);
+            everyMillis(1000, "looking up the addresses of other nodes", raft::checkPeerAddresses);
+            everyMillis(SLOW_ROUND_MS, "checking for superseded groups", raft::checkSupersession);
+        }
+        forPeers(LeaderWatch.PERIOD_MS, "watching leaders", raft.leaderWatch()::run);
+        forPeers(1000, "checking free space and failed replicas", this::checkReplicas);
+        forPeers(500, "asking for the keys of locked replicas", raft.encrypted()::maintain);
+        forPeers(1000, "downloading missing extents", this::repair);
+        forPeers(SLOW_ROUND_MS, "freeing extents", this::freeExtents);
         everyMillis(60_000, "closing idle checkpoints", checkpoints::closeIdle);
         // Proposed by each group's leader, and applied by all its members.
-        everyMillis(200, "expiring leases", () -> forEachLedGroup(this::expireLeases));
-        everyMillis(200, "raising store formats", () -> forEachLedGroup(raft.formatUpgrade()::run));
-        everyMillis(2000, "recording superseded groups", () -> forEachLedGroup(raft.recovery()::replicatePredecessors));
+        forCommands(200, "expiring leases", () -> forEachLedGroup(this::expireLeases));
+        forCommands(100, "raising store formats", () -> forEachLedGroup(raft.formatUpgrade()::run));
+        forCommands(2000, "recording superseded groups", () -> forEachLedGroup(raft.recovery()::replicatePredecessors));
         HistorySweeper history = new HistorySweeper(raft);
-        everyMillis(5000, "sweeping history", () -> forEachLedGroup(history::run));
-        everyMillis(100, "sweeping the history of released snapshots", () -> forEachLedGroup(history::runIfUrgent));
+        forCommands(5000, "sweeping history", () -> forEachLedGroup(history::run));
+        forCommands(100, "sweeping the history of released snapshots", () -> forEachLedGroup(history::runIfUrgent));
         VolumeSteps steps = new VolumeSteps(raft, space, scheduler);
-        everyMillis(100, "continuing clones and restores", () -> forEachLedGroup(steps::run));
+        forCommands(100, "continuing clones and restores", () -> forEachLedGroup(steps::run));
         everyMillis(60_000, "comparing states", () -> forEachLedGroup(this::verifyState));
     }
 
@@ -135,6 +149,10 @@ final class Housekeeping implements AutoCloseable {
 
     private void expireLeases(UUID group) {
         GroupStore store = raft.replica(group).store();
+        if (store.nextLeaseEndMs() == GroupStore.NO_LEASES) {
+            return;
+        }
+        // Asking for the proposer counts as activity, so the node stays awake while it has leases.
         if (raft.proposer(group).isLeaseExpiryDue(store.position().leaseMs(), store.nextLeaseEndMs())) {
             raft.propose(
                     group,
@@ -188,17 +206,27 @@ final class Housekeeping implements AutoCloseable {
     }
 
     private void everyMillis(long millis, String name, Job job) {
-        scheduler.scheduleWithFixedDelay(
-                () -> {
-                    try {
-                        job.run();
-                    } catch (Exception e) {
-                        LOG.warn("{} failed and will be repeated: {}", name, e.toString());
-                    }
-                },
-                millis,
-                millis,
-                TimeUnit.MILLISECONDS);
+        add(millis, millis, name, job);
+    }
+
+    /** For work that follows from commands which this node proposes. Only after an election can it be late. */
+    private void forCommands(long millis, String name, Job job) {
+        add(millis, Math.max(millis, config.network().isInProcess() ? SOLE_IDLE_MS : IDLE_MS), name, job);
+    }
+
+    /** For work that other nodes can cause at any time, if there are any. */
+    private void forPeers(long millis, String name, Job job) {
+        add(millis, config.network().isInProcess() ? Math.max(millis, SOLE_IDLE_MS) : millis, name, job);
+    }
+
+    private void add(long activeMs, long idleMs, String name, Job job) {
+        jobs.add(activeMs, idleMs, () -> {
+            try {
+                job.run();
+            } catch (Exception e) {
+                LOG.warn("{} failed and will be repeated: {}", name, e.toString());
+            }
+        });
     }
 
     @Override

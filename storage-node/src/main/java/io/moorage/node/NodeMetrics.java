@@ -2,6 +2,8 @@ package io.moorage.node;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
@@ -23,29 +25,25 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.ToDoubleFunction;
 
-/**
- * Serves the node's metrics for Prometheus, at /metrics on {@code network.metrics-port}: over HTTPS, to clients with a
- * certificate of the role METRICS or OPERATOR.
- */
-final class NodeMetrics implements AutoCloseable {
-    private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    private final JvmGcMetrics gc = new JvmGcMetrics();
+/** The metrics of a storage node. */
+final class NodeMetrics implements MeterBinder {
     private final RaftHost raft;
-    private final MetricsServer server;
+    private final DiskSpace space;
+    private final Scrubber scrubber;
 
-    /** @param identity certificate of this node; null: serves over HTTP, to everyone */
-    NodeMetrics(RaftHost raft, DiskSpace space, Scrubber scrubber, InetSocketAddress address, TlsIdentity identity)
-            throws IOException {
+    NodeMetrics(RaftHost raft, DiskSpace space, Scrubber scrubber) {
         this.raft = raft;
-        new JvmMemoryMetrics().bindTo(registry);
-        new JvmThreadMetrics().bindTo(registry);
-        new ProcessorMetrics().bindTo(registry);
-        gc.bindTo(registry);
+        this.space = space;
+        this.scrubber = scrubber;
+    }
+
+    @Override
+    public void bindTo(MeterRegistry registry) {
         Gauge.builder("moorage.disk.free.bytes", space, DiskSpace::freeBytes).register(registry);
         Gauge.builder("moorage.disk.capacity.bytes", space, DiskSpace::capacityBytes)
                 .register(registry);
         Gauge.builder("moorage.disk.full", space, s -> s.isFull() ? 1 : 0).register(registry);
-        sum("moorage.replicas", "replicas on this node", replica -> 1);
+        sum(registry, "moorage.replicas", "replicas on this node", replica -> 1);
         Gauge.builder(
                         "moorage.replicas.locked",
                         raft,
@@ -55,6 +53,7 @@ final class NodeMetrics implements AutoCloseable {
                 .description("encrypted replicas that wait for their key")
                 .register(registry);
         sum(
+                registry,
                 "moorage.replicas.key.problems",
                 "running replicas whose wrapping key the operator cannot use",
                 replica -> replica.keys()
@@ -62,12 +61,14 @@ final class NodeMetrics implements AutoCloseable {
                                 .isPresent()
                         ? 1
                         : 0);
-        sum("moorage.extents.missing", "extents to download from other members", Replica::missingExtents);
+        sum(registry, "moorage.extents.missing", "extents to download from other members", Replica::missingExtents);
         sum(
+                registry,
                 "moorage.extents.live.bytes",
                 "bytes of extents in use",
                 r -> r.extents().stats().liveBytes());
         sum(
+                registry,
                 "moorage.extents.garbage.bytes",
                 "bytes of freed extents that still take space",
                 r -> r.extents().stats().garbageBytes());
@@ -89,6 +90,19 @@ final class NodeMetrics implements AutoCloseable {
         FunctionCounter.builder("moorage.scrub.bad", scrubber, Scrubber::bad)
                 .description("corrupt copies found by scrubs")
                 .register(registry);
+    }
+
+    /**
+     * Serves these metrics and those of the JVM at /metrics: over HTTPS, to clients with a certificate of the role METRICS or OPERATOR.
+     *
+     * @param identity certificate of this node; null: serves over HTTP, to everyone
+     */
+    AutoCloseable serve(InetSocketAddress address, TlsIdentity identity) throws IOException {
+        PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        new JvmMemoryMetrics().bindTo(registry);
+        new JvmThreadMetrics().bindTo(registry);
+        new ProcessorMetrics().bindTo(registry);
+        bindTo(registry);
         if (identity != null) {
             Gauge.builder(
                             "moorage.tls.certificate.expires.seconds",
@@ -97,14 +111,21 @@ final class NodeMetrics implements AutoCloseable {
                     .description("Unix time at which the node's TLS certificate ends")
                     .register(registry);
         }
-        server = new MetricsServer(address, identity, registry::scrape);
+        MetricsServer server = new MetricsServer(address, identity, registry::scrape);
+        JvmGcMetrics gc = new JvmGcMetrics();
+        gc.bindTo(registry);
+        return () -> {
+            server.close();
+            gc.close();
+            registry.close();
+        };
     }
 
     private static double seconds(Optional<ScrubInfo> scrub) {
         return scrub.map(info -> info.getFinishedMs() / 1000.0).orElse(0.0);
     }
 
-    private void sum(String name, String description, ToDoubleFunction<Replica> value) {
+    private void sum(MeterRegistry registry, String name, String description, ToDoubleFunction<Replica> value) {
         Gauge.builder(name, this, m -> m.total(value)).description(description).register(registry);
     }
 
@@ -118,12 +139,5 @@ final class NodeMetrics implements AutoCloseable {
             }
         }
         return total;
-    }
-
-    @Override
-    public void close() {
-        server.close();
-        gc.close();
-        registry.close();
     }
 }

@@ -1,6 +1,7 @@
 package io.moorage.node;
 
 import io.grpc.Server;
+import io.grpc.ServerBuilder;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
@@ -9,6 +10,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import io.moorage.node.config.NodeConfig;
 import io.moorage.node.disk.DiskSpace;
 import io.moorage.node.disk.StorageDirectory;
@@ -30,6 +32,7 @@ import io.moorage.node.service.NodeServiceImpl;
 import io.moorage.node.service.ReplicaServiceImpl;
 import io.moorage.node.service.StoreServiceImpl;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.InProcess;
 import io.moorage.protocol.bulk.BulkServer;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -76,7 +79,11 @@ public final class StorageNode implements AutoCloseable {
     private final StorageDirectory.Identity identity;
     private final RaftHost raft;
     private final NodeServiceImpl nodeService;
-    private final HealthStatusManager health = new HealthStatusManager();
+    private final NodeMetrics metrics;
+
+    /** Null for a node without ports. */
+    private HealthStatusManager health;
+
     private final Server server;
     private final BulkServer bulk;
     /** What {@link #close} closes, the last one first. */
@@ -125,8 +132,7 @@ public final class StorageNode implements AutoCloseable {
             raft.start();
             Scrubber scrubber = part(new Scrubber(
                     raft, directory.root().resolve("scrub.json"), config.scrub().bytesPerSecond(), clock));
-            part(new NodeMetrics(
-                    raft, space, scrubber, address(config, config.network().metricsPort()), tls));
+            metrics = new NodeMetrics(raft, space, scrubber);
             part(new Housekeeping(raft, peers, space, checkpoints, config)).start();
             scrubber.begin();
             nodeService = new NodeServiceImpl(
@@ -138,36 +144,48 @@ public final class StorageNode implements AutoCloseable {
                     ServerInterceptors.intercept(extents, authorization),
                     executors,
                     tls == null ? null : serverContext(tls));
-            NettyServerBuilder builder = NettyServerBuilder.forAddress(
-                    address(config, config.network().servicePort()), bulk.credentials());
+            ServerServiceDefinition store = new StoreServiceImpl(raft, space, calls, handlers).bindService();
+            bulk.add(ServerInterceptors.intercept(store, authorization));
+            boolean isInProcess = config.network().isInProcess();
+            ServerBuilder<?> builder = isInProcess
+                    ? InProcess.server(InProcess.HOST + ":" + config.network().servicePort())
+                    : NettyServerBuilder.forAddress(
+                                    address(config, config.network().servicePort()), bulk.credentials())
+                            .flowControlWindow(1 << 20)
+                            .permitKeepAliveTime(5, TimeUnit.SECONDS)
+                            .permitKeepAliveWithoutCalls(true);
             authorization.forEach(builder::intercept);
             server = builder.directExecutor()
                     .callExecutor(executors)
                     .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-                    .flowControlWindow(1 << 20)
-                    .permitKeepAliveTime(5, TimeUnit.SECONDS)
-                    .permitKeepAliveWithoutCalls(true)
-                    .addService(new StoreServiceImpl(raft, space, calls, handlers))
-                    .addService(BulkServer.offer(extents))
+                    .addService(isInProcess ? store : BulkServer.offer(store))
+                    .addService(isInProcess ? extents : BulkServer.offer(extents))
                     .addService(nodeService)
                     .addService(new ReplicaServiceImpl(raft, checkpoints, reads))
                     .build()
                     .start();
             part(server::shutdownNow);
             part(bulk);
-            Server healthServer = NettyServerBuilder.forAddress(
-                            address(config, config.network().healthPort()))
-                    .directExecutor()
-                    .maxInboundMessageSize(MAX_HEALTH_MESSAGE_BYTES)
-                    .addService(health.getHealthService())
-                    .build()
-                    .start();
-            part(healthServer::shutdownNow);
-            health.setStatus("", ServingStatus.SERVING);
+            if (!isInProcess) {
+                part(metrics.serve(address(config, config.network().metricsPort()), tls));
+                serveHealth(address(config, config.network().healthPort()));
+            }
         } catch (ConfigException | StorageDirectory.UnusableException | IOException | RuntimeException e) {
             closeParts();
             throw e;
         }
+    }
+
+    private void serveHealth(InetSocketAddress address) throws IOException {
+        health = new HealthStatusManager();
+        Server healthServer = NettyServerBuilder.forAddress(address)
+                .directExecutor()
+                .maxInboundMessageSize(MAX_HEALTH_MESSAGE_BYTES)
+                .addService(health.getHealthService())
+                .build()
+                .start();
+        part(healthServer::shutdownNow);
+        health.setStatus("", ServingStatus.SERVING);
     }
 
     private static InetSocketAddress address(NodeConfig config, int port) {
@@ -205,16 +223,23 @@ public final class StorageNode implements AutoCloseable {
             throws ConfigException, StorageDirectory.UnusableException, IOException {
         StorageNode node = new StorageNode(config, clock, disk);
         LOG.info(
-                "node {} serves clients on port {} and Raft on port {}; its data is in {}",
+                "node {} serves {}; its data is in {}",
                 node.identity.id(),
-                config.network().servicePort(),
-                config.network().raftPort(),
+                config.network().isInProcess()
+                        ? "this process"
+                        : "clients on port " + config.network().servicePort() + " and Raft on port "
+                                + config.network().raftPort(),
                 config.storage().directory());
         return node;
     }
 
     private static int handlerThreads() {
         return Math.max(4, 2 * Runtime.getRuntime().availableProcessors());
+    }
+
+    /** Returns the node's metrics, for a process that serves them on another port. */
+    public MeterBinder metrics() {
+        return metrics;
     }
 
     public StorageDirectory.Identity identity() {
@@ -226,7 +251,9 @@ public final class StorageNode implements AutoCloseable {
     public void close() {
         LOG.info("node {} is stopping", identity.id());
         nodeService.announceStop();
-        health.enterTerminalState();
+        if (health != null) {
+            health.enterTerminalState();
+        }
         raft.transferAllLeadership(TRANSFER_TIMEOUT_MS);
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
         bulk.shutdown();

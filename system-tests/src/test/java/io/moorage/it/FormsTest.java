@@ -150,7 +150,7 @@ class FormsTest {
         for (Member member : snapshot().group(volume.group()).orElseThrow().members()) {
             assertThat(cluster.client()
                             .extents()
-                            .checkReferences(member, volume.group(), volume.id())
+                            .checkReferences(member, volume.group(), volume.id(), 0)
                             .getFaultsList())
                     .isEmpty();
         }

@@ -45,7 +45,6 @@ public record VolumeCheck(
         directory.refresh();
         ClusterSnapshot cluster = directory.recentSnapshot();
         ExtentAudit audit = new ExtentAudit(extents, calls, ExtentAudit.DEFAULT_GRACE, repair);
-        CheckReferencesResponse references = checkReferences(volume, extents, directory);
         long coldExtents = 0;
         List<String> coldFaults = new ArrayList<>();
         List<Volume> volumes = calls.listVolumes(
@@ -53,6 +52,8 @@ public record VolumeCheck(
                         ListVolumesRequest.newBuilder(),
                         CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM))
                 .getVolumesList();
+        // A follower must have caught up with that read.
+        CheckReferencesResponse references = checkReferences(volume, extents, directory, calls.seen(volume.group()));
         for (Volume owner : new Lenders(volumes).withLenders(volume.id())) {
             for (ExtentPlacement store : ColdPlaces.inColdStores(owner)) {
                 coldExtents += store.getExtents();
@@ -71,7 +72,7 @@ public record VolumeCheck(
 
     /** Asks a follower if there is one, because the leader has more to do. */
     private static CheckReferencesResponse checkReferences(
-            VolumeRef volume, ExtentCalls extents, GroupDirectory directory) {
+            VolumeRef volume, ExtentCalls extents, GroupDirectory directory, long minVersion) {
         Optional<GroupDirectory.Route> route = directory.route(volume.group());
         List<Member> members = route.map(GroupDirectory.Route::members).orElse(List.of()).stream()
                 .sorted((one, other) -> Boolean.compare(isLeader(route.get(), one), isLeader(route.get(), other)))
@@ -80,7 +81,7 @@ public record VolumeCheck(
                 ErrorCode.ERROR_CODE_UNAVAILABLE, "no node that answers holds group " + volume.group());
         for (Member member : members) {
             try {
-                return extents.checkReferences(member, volume.group(), volume.id());
+                return extents.checkReferences(member, volume.group(), volume.id(), minVersion);
             } catch (MoorageException e) {
                 last = e;
             }

@@ -4,6 +4,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.moorage.client.MoorageException;
+import io.moorage.protocol.InProcess;
 import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.PeerRole;
@@ -44,12 +45,14 @@ public final class MoverClient implements AutoCloseable {
      */
     public MoverClient(String address, @Nullable TlsIdentity identity) {
         this.address = address;
-        this.channel = NettyChannelBuilder.forTarget(address, TlsIdentity.credentialsFor(PeerRole.MOVER, identity))
-                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, NodeConnections.CONNECT_TIMEOUT_MS)
-                .keepAliveTime(10, TimeUnit.SECONDS)
-                .keepAliveTimeout(5, TimeUnit.SECONDS)
-                .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-                .build();
+        this.channel = InProcess.isAddress(address)
+                ? InProcess.channel(address).build()
+                : NettyChannelBuilder.forTarget(address, TlsIdentity.credentialsFor(PeerRole.MOVER, identity))
+                        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, NodeConnections.CONNECT_TIMEOUT_MS)
+                        .keepAliveTime(10, TimeUnit.SECONDS)
+                        .keepAliveTimeout(5, TimeUnit.SECONDS)
+                        .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+                        .build();
     }
 
     public String address() {

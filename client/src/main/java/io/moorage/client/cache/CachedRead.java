@@ -24,6 +24,8 @@ final class CachedRead {
     /** Longer streams make better use of read-ahead; after shorter ones, a read notices sooner that others have filled its pieces. */
     private static final long MAX_STREAM_BYTES = 32 << 20;
 
+    private static final int MAX_SCATTERED_BYTES = 16 << 10;
+
     private record Piece(Extent range, PieceKey key) {
         /** Inline extents have no random ids, and those of an encrypted volume arrive as plain text. */
         boolean isCacheable() {
@@ -63,8 +65,12 @@ final class CachedRead {
     }
 
     void transfer(List<Extent> ranges) throws IOException {
-        boolean hasRoom =
-                cache.hasRoomFor(ranges.stream().mapToLong(Extent::getLength).sum());
+        long bytes = ranges.stream().mapToLong(Extent::getLength).sum();
+        // Few small reads in the middle of an extent are repeated. They are stored at their second miss.
+        boolean isScattered = bytes <= MAX_SCATTERED_BYTES
+                && !ranges.isEmpty()
+                && ranges.get(0).getOffset() > 0;
+        boolean hasRoom = !isScattered && cache.hasRoomFor(bytes);
         List<Piece> window = new ArrayList<>();
         for (Extent range : ranges) {
             int offset = range.getOffset();

@@ -99,6 +99,11 @@ public final class ChangeCalls implements AutoCloseable {
         List<Member> members = new ArrayList<>(
                 directory.route(group).map(GroupDirectory.Route::members).orElse(List.of()));
         Collections.shuffle(members);
+        // Followers learn of a change up to 100 ms later.
+        directory
+                .route(group)
+                .flatMap(GroupDirectory.Route::leaderMember)
+                .ifPresent(leader -> members.sort(Comparator.comparing(member -> !member.equals(leader))));
         String good = lastAnswering.get(group);
         members.sort(Comparator.comparing(member -> !member.getNodeId().equals(good)));
         return members;

@@ -113,8 +113,9 @@ public final class ExtentCalls {
     }
 
     /** Compares references and counts of a volume in the state of a member. */
-    public CheckReferencesResponse checkReferences(Member member, GroupId group, long volume) {
+    public CheckReferencesResponse checkReferences(Member member, GroupId group, long volume, long minVersion) {
         CheckReferencesRequest request = CheckReferencesRequest.newBuilder()
+                .setMinVersion(minVersion)
                 .setGroupId(group.toBytes())
                 .setVolumeId(volume)
                 .build();

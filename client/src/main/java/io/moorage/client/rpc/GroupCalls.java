@@ -42,6 +42,7 @@ import io.moorage.protocol.v1.SubmitRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -77,6 +78,12 @@ import java.util.function.ToLongFunction;
 public final class GroupCalls implements AutoCloseable {
     private static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long SHORT_ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** How far a healthy follower can be behind its leader. */
+    private static final long FOLLOWER_LAG_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** When this client last saw a newer version of each group. */
+    private final Map<GroupId, Long> changedNanos = new ConcurrentHashMap<>();
 
     private final NodeCalls calls;
     private final GroupDirectory directory;
@@ -347,7 +354,9 @@ public final class GroupCalls implements AutoCloseable {
     }
 
     void sawVersion(GroupId group, long version) {
-        seen.computeIfAbsent(group, id -> new AtomicLong()).accumulateAndGet(version, Math::max);
+        if (seen.computeIfAbsent(group, id -> new AtomicLong()).getAndAccumulate(version, Math::max) < version) {
+            changedNanos.put(group, System.nanoTime());
+        }
     }
 
     /**
@@ -432,6 +441,11 @@ public final class GroupCalls implements AutoCloseable {
             List<Member> members = new ArrayList<>(
                     directory.route(group).map(GroupDirectory.Route::members).orElse(List.of()));
             Collections.shuffle(members);
+            Long changed = changedNanos.get(group);
+            if (changed != null && System.nanoTime() - changed < FOLLOWER_LAG_NANOS) {
+                // A follower would keep the read waiting until it has the version that this client has seen.
+                leader(group).ifPresent(leader -> members.sort(Comparator.comparing(member -> !member.equals(leader))));
+            }
             for (Member member : members) {
                 long leftNanos = backoff.leftNanos();
                 try {

@@ -3,6 +3,7 @@ package io.moorage.client.rpc;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.bulk.BulkChannel;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AnswerBatch;
 import io.moorage.protocol.v1.Call;
@@ -13,8 +14,10 @@ import io.moorage.protocol.v1.StoreServiceGrpc;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -34,6 +37,9 @@ import java.util.function.Supplier;
  * itself if no other call is outstanding, because waking the sender thread would take longer than the write.
  * The sender is a virtual thread if possible, and yields first. The requests that are ready to run then add their calls
  * to its message, which saves a third of the CPU time of small reads in a busy API server.
+ *
+ * <p><b>Transport.</b> The first stream uses HTTP/2. When the node's offer of a bulk connection has been taken up, a stream on that
+ * replaces it; the former one ends with its last answer.
  *
  * <p><b>Errors.</b> When a stream breaks, all its calls fail. Those that were never written carry {@code not_applied},
  * so that a command can be repeated without counting as uncertain. The next call opens a new stream.
@@ -84,10 +90,9 @@ final class NodeCalls implements AutoCloseable {
     Answer call(String address, Call.Builder call, long timeoutNanos, BooleanSupplier isFutile) {
         call.setTimeoutMs(timeoutMs(timeoutNanos));
         long began = System.nanoTime();
-        Stream stream = stream(address);
-        Sent sent = stream.enqueue(call);
-        stream.startSending();
-        return answer(address, stream, sent, began, timeoutNanos, isFutile);
+        Sent sent = enqueue(address, call);
+        sent.stream().startSending();
+        return answer(address, sent, began, timeoutNanos, isFutile);
     }
 
     /**
@@ -98,22 +103,27 @@ final class NodeCalls implements AutoCloseable {
     List<Supplier<Answer>> callAll(
             String address, List<Call.Builder> calls, long timeoutNanos, BooleanSupplier isFutile) {
         long began = System.nanoTime();
-        Stream stream = stream(address);
+        Set<Stream> used = new HashSet<>();
         List<Supplier<Answer>> answers = new ArrayList<>();
         for (Call.Builder call : calls) {
-            Sent sent = stream.enqueue(call.setTimeoutMs(timeoutMs(timeoutNanos)));
-            answers.add(() -> answer(address, stream, sent, began, timeoutNanos, isFutile));
+            Sent sent = enqueue(address, call.setTimeoutMs(timeoutMs(timeoutNanos)));
+            used.add(sent.stream());
+            answers.add(() -> answer(address, sent, began, timeoutNanos, isFutile));
         }
-        stream.startSending();
+        used.forEach(Stream::startSending);
         return answers;
+    }
+
+    private Sent enqueue(String address, Call.Builder call) {
+        Sent sent = stream(address).enqueue(call);
+        return sent != null ? sent : enqueue(address, call);
     }
 
     private static int timeoutMs(long nanos) {
         return (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(nanos));
     }
 
-    private Answer answer(
-            String address, Stream stream, Sent sent, long began, long timeoutNanos, BooleanSupplier isFutile) {
+    private Answer answer(String address, Sent sent, long began, long timeoutNanos, BooleanSupplier isFutile) {
         try {
             Answer answer = await(sent, began, began + timeoutNanos, isFutile);
             if (answer.hasError()) {
@@ -124,10 +134,10 @@ final class NodeCalls implements AutoCloseable {
             throw (CallFailure) e.getCause();
         } catch (TimeoutException e) {
             long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
-            throw abandon(stream, sent, address + " did not answer in " + waitedMs + " ms");
+            throw abandon(sent, address + " did not answer in " + waitedMs + " ms");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw abandon(stream, sent, "interrupted while waiting for " + address);
+            throw abandon(sent, "interrupted while waiting for " + address);
         }
     }
 
@@ -155,17 +165,23 @@ final class NodeCalls implements AutoCloseable {
         }
     }
 
-    private static CallFailure abandon(Stream stream, Sent sent, String why) {
-        return new CallFailure(unavailable(why, stream.forget(sent.id())), true);
+    private static CallFailure abandon(Sent sent, String why) {
+        boolean wasQueued = sent.stream().forget(sent.id());
+        sent.stream().endIfReplaced();
+        return new CallFailure(unavailable(why, wasQueued), true);
     }
 
     private Stream stream(String address) {
         Stream known = streams.get(address);
-        if (known != null && !known.isBroken()) {
+        if (known != null && !known.isOutdated()) {
             return known;
         }
-        return streams.compute(
-                address, (key, present) -> present != null && !present.isBroken() ? present : new Stream(key));
+        Stream next = streams.compute(
+                address, (key, present) -> present != null && !present.isOutdated() ? present : new Stream(key));
+        if (known != null && known != next) {
+            known.replace();
+        }
+        return next;
     }
 
     @Override
@@ -182,7 +198,7 @@ final class NodeCalls implements AutoCloseable {
     }
 
     /** A call that was sent or is queued. @param answer fails with {@link CallFailure} if the stream breaks first */
-    private record Sent(long id, CompletableFuture<Answer> answer) {}
+    private record Sent(Stream stream, long id, CompletableFuture<Answer> answer) {}
 
     /** IDLE <-> SENDING; both -> BROKEN, which is final. */
     private enum State {
@@ -203,18 +219,47 @@ final class NodeCalls implements AutoCloseable {
         private long nextId = 1;
         private State state = State.IDLE;
 
+        private final BulkChannel channel;
+        private final boolean isOnBulkConnection;
+        private volatile boolean isReplaced;
+
         Stream(String address) {
-            StoreServiceGrpc.newStub(channels.to(address))
-                    .withOnReadyThreshold(BUFFER_BYTES)
-                    .converse(this);
+            channel = channels.conversation(address);
+            isOnBulkConnection = channel.hasBulkConnection();
+            StoreServiceGrpc.newStub(channel).withOnReadyThreshold(BUFFER_BYTES).converse(this);
         }
 
-        synchronized boolean isBroken() {
-            return state == State.BROKEN;
+        synchronized boolean isOutdated() {
+            return state == State.BROKEN || (!isOnBulkConnection && channel.hasBulkConnection());
         }
 
-        /** Queues a call for the next {@link #startSending}. Its answer has failed already if there is no room. */
+        void replace() {
+            isReplaced = true;
+            endIfReplaced();
+        }
+
+        void endIfReplaced() {
+            if (!isReplaced) {
+                return;
+            }
+            synchronized (this) {
+                if (state == State.BROKEN || !outstanding.isEmpty()) {
+                    return;
+                }
+                state = State.BROKEN;
+            }
+            out.cancel("another stream has replaced this one", null);
+        }
+
+        /**
+         * Queues a call for the next {@link #startSending}. Its answer has failed already if there is no room.
+         *
+         * @return null if another stream has replaced this one
+         */
         synchronized Sent enqueue(Call.Builder call) {
+            if (isReplaced) {
+                return null;
+            }
             channels.callCounts().add(call.getCallCase());
             long id = nextId++;
             CompletableFuture<Answer> answer = new CompletableFuture<>();
@@ -231,7 +276,7 @@ final class NodeCalls implements AutoCloseable {
                 outstanding.put(id, answer);
                 queue.add(call.setId(id).build());
             }
-            return new Sent(id, answer);
+            return new Sent(this, id, answer);
         }
 
         /** Drops a call whose caller stopped waiting. @return whether it was still queued, hence is never sent */
@@ -333,6 +378,7 @@ final class NodeCalls implements AutoCloseable {
                     futures.get(i).complete(batch.getAnswers(i));
                 }
             }
+            endIfReplaced();
         }
 
         @Override

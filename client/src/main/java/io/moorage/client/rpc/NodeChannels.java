@@ -6,6 +6,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.moorage.client.cache.ExtentCache;
 import io.moorage.client.cold.ColdTier;
 import io.moorage.client.form.ClusterKeys;
+import io.moorage.protocol.InProcess;
 import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.bulk.BulkChannel;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -29,6 +30,7 @@ public final class NodeChannels implements AutoCloseable {
 
     private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final Map<String, BulkChannel> bulk = new ConcurrentHashMap<>();
+    private final Map<String, BulkChannel> conversations = new ConcurrentHashMap<>();
     private final TlsIdentity identity;
     private final ChannelCredentials credentials;
     private final ReadBudget readBudget;
@@ -51,6 +53,11 @@ public final class NodeChannels implements AutoCloseable {
     /** Returns the connection for calls. @param address host:port */
     public ManagedChannel to(String address) {
         return channels.computeIfAbsent(address, this::open);
+    }
+
+    /** Returns the connection for {@link NodeCalls}. @param address host:port */
+    BulkChannel conversation(String address) {
+        return conversations.computeIfAbsent(address, key -> new BulkChannel(to(key), identity));
     }
 
     /** Returns the connection for extents. @param address host:port */
@@ -94,6 +101,9 @@ public final class NodeChannels implements AutoCloseable {
     }
 
     private ManagedChannel open(String address) {
+        if (InProcess.isAddress(address)) {
+            return InProcess.channel(address).disableRetry().directExecutor().build();
+        }
         return NettyChannelBuilder.forTarget(address, credentials)
                 // GroupCalls retries; gRPC would also keep copies of all that streams send.
                 .disableRetry()
@@ -122,5 +132,6 @@ public final class NodeChannels implements AutoCloseable {
         extentCache.ifPresent(ExtentCache::close);
         channels.values().forEach(ManagedChannel::shutdownNow);
         bulk.values().forEach(BulkChannel::close);
+        conversations.values().forEach(BulkChannel::close);
     }
 }

@@ -68,6 +68,7 @@ class ExtentCacheTest {
     void aShortRangeOfALongExtentFetchesOnlyItself() throws IOException {
         List<Extent> range = List.of(ExtentRanges.part(extent(1, 128 * MIB), 131_000, 100));
         assertThat(fixture.read(range)).isEqualTo(100);
+        assertThat(fixture.read(range)).as("stored at its second miss").isEqualTo(100);
         assertThat(fixture.read(range)).isZero();
     }
 

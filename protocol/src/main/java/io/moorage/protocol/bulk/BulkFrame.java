@@ -28,8 +28,8 @@ record BulkFrame(BulkFrameType type, int call, ByteString fields, ByteBuf data) 
 
     private static final int HEAD_BYTES = 13;
 
-    /** A read of the most extents that an entry can have fits. */
-    private static final int MAX_FIELDS_BYTES = 8 << 20;
+    /** As large as the answers that a client accepts over HTTP/2. */
+    private static final int MAX_FIELDS_BYTES = 16 << 20;
 
     private static final int MAX_DATA_BYTES = 2 << 20;
 

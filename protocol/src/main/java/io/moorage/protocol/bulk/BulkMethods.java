@@ -4,11 +4,12 @@ import io.grpc.MethodDescriptor;
 import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import io.moorage.protocol.v1.ReadExtentsResponse;
+import io.moorage.protocol.v1.StoreServiceGrpc;
 import io.moorage.protocol.v1.WriteExtentRequest;
 import io.moorage.protocol.v1.WriteExtentResponse;
 import org.jspecify.annotations.NullMarked;
 
-/** The methods of ExtentService that may use a bulk connection. Over HTTP/2 they are the same as those of the generated stubs. */
+/** The methods that may use a bulk connection: these two of ExtentService, and StoreService.Converse. Over HTTP/2 they are the same as those of the generated stubs. */
 @NullMarked
 public final class BulkMethods {
 
@@ -33,6 +34,14 @@ public final class BulkMethods {
     /** Whether a method has the name of one of these. */
     public static boolean includes(MethodDescriptor<?, ?> method) {
         String name = method.getFullMethodName();
-        return name.equals(READ.getFullMethodName()) || name.equals(WRITE.getFullMethodName());
+        return name.equals(READ.getFullMethodName())
+                || name.equals(WRITE.getFullMethodName())
+                || isConversation(method);
+    }
+
+    /** Whether a method streams small calls and their answers, which have all their bytes in fields. */
+    static boolean isConversation(MethodDescriptor<?, ?> method) {
+        return method.getFullMethodName()
+                .equals(StoreServiceGrpc.getConverseMethod().getFullMethodName());
     }
 }

@@ -38,7 +38,13 @@ final class BulkSender {
     record Limits(int windowBytes, int backlogBytes, boolean isSettledByCredit) {}
 
     /** @param lane null for a frame that belongs to none */
-    private record Queued(BulkFrame frame, @Nullable Lane lane) {}
+    private record Queued(BulkFrame frame, @Nullable Lane lane) {
+        int dataBytes() {
+            return lane != null && lane.fieldsAreData
+                    ? frame.messageBytes()
+                    : frame.data().readableBytes();
+        }
+    }
 
     private final Channel channel;
     private final Limits limits;
@@ -68,9 +74,17 @@ final class BulkSender {
         this.limits = limits;
     }
 
-    /** @param onReady is called on the event loop, without a lock, when the lane may have become ready */
-    synchronized Lane openLane(Runnable onReady) {
-        Lane lane = new Lane(onReady);
+    /** Opens a lane whose messages overtake data unless they have some. */
+    Lane openLane(Runnable onReady) {
+        return openLane(onReady, false);
+    }
+
+    /**
+     * @param onReady is called on the event loop, without a lock, when the lane may have become ready
+     * @param fieldsAreData whether all its messages wait for the socket, as data does
+     */
+    synchronized Lane openLane(Runnable onReady, boolean fieldsAreData) {
+        Lane lane = new Lane(onReady, fieldsAreData);
         lanes.add(lane);
         return lane;
     }
@@ -137,11 +151,10 @@ final class BulkSender {
         List<Queued> batch = new ArrayList<>(urgent);
         urgent.clear();
         int room = channel.isWritable() ? BATCH_BYTES : 0;
-        while (!waiting.isEmpty()
-                && (room > 0 || !waiting.element().frame().data().isReadable())) {
+        while (!waiting.isEmpty() && (room > 0 || waiting.element().dataBytes() == 0)) {
             Queued next = waiting.remove();
             Objects.requireNonNull(next.lane()).waitingFrames--;
-            room -= next.frame().data().readableBytes();
+            room -= next.dataBytes();
             batch.add(next);
         }
         return batch;
@@ -173,12 +186,14 @@ final class BulkSender {
     final class Lane {
 
         private final Runnable onReady;
+        private final boolean fieldsAreData;
         private long unsettled;
         private int waitingFrames;
         private boolean hasEnded;
 
-        private Lane(Runnable onReady) {
+        private Lane(Runnable onReady, boolean fieldsAreData) {
             this.onReady = onReady;
+            this.fieldsAreData = fieldsAreData;
         }
 
         boolean isReady() {
@@ -195,7 +210,7 @@ final class BulkSender {
                 }
                 unsettled += frame.messageBytes();
                 Queued queued = new Queued(frame.retained(), this);
-                if (waitingFrames > 0 || frame.data().isReadable()) {
+                if (waitingFrames > 0 || queued.dataBytes() > 0) {
                     waitingFrames++;
                     waiting.add(queued);
                 } else {

@@ -8,10 +8,12 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerCredentials;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +29,7 @@ public final class BulkServer implements AutoCloseable {
 
     private static final Metadata.Key<String> OFFER = Metadata.Key.of("moorage-bulk", Metadata.ASCII_STRING_MARSHALLER);
 
-    private final ServerServiceDefinition service;
+    private final Map<String, ServerMethodDefinition<?, ?>> methods = new ConcurrentHashMap<>();
     private final ServerCallExecutorSupplier executors;
     private final @Nullable SslContext tls;
     private final Duration heartbeatPeriod;
@@ -49,10 +51,16 @@ public final class BulkServer implements AutoCloseable {
             ServerCallExecutorSupplier executors,
             @Nullable SslContext tls,
             Duration heartbeatPeriod) {
-        this.service = service;
+        add(service);
         this.executors = executors;
         this.tls = tls;
         this.heartbeatPeriod = heartbeatPeriod;
+    }
+
+    /** Serves the {@link BulkMethods} of a further service, which must have its interceptors too. */
+    public void add(ServerServiceDefinition service) {
+        service.getMethods()
+                .forEach(method -> methods.put(method.getMethodDescriptor().getFullMethodName(), method));
     }
 
     /** Returns a service whose responses tell clients that they may open bulk connections. */
@@ -83,7 +91,7 @@ public final class BulkServer implements AutoCloseable {
     }
 
     private void accept(Channel channel) {
-        BulkServerConnection connection = new BulkServerConnection(channel, service, executors, heartbeatPeriod);
+        BulkServerConnection connection = new BulkServerConnection(channel, methods, executors, heartbeatPeriod);
         connections.add(connection);
         channel.closeFuture().addListener(closed -> connections.remove(connection));
         connection.start(tls == null ? null : tls.newHandler(BulkMessage.BUFFERS));

@@ -11,7 +11,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerMethodDefinition;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.BulkCredit;
@@ -30,6 +29,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,17 +50,17 @@ final class BulkServerConnection extends BulkConnection {
     private static final int MAX_DELAYED_CREDIT_BYTES = 4 << 20;
 
     private final AtomicInteger delayedCredit = new AtomicInteger();
-    private final ServerServiceDefinition service;
+    private final Map<String, ServerMethodDefinition<?, ?>> methods;
     private final ServerCallExecutorSupplier executors;
     private final Map<Integer, Call<?, ?>> calls = new ConcurrentHashMap<>();
 
     BulkServerConnection(
             Channel channel,
-            ServerServiceDefinition service,
+            Map<String, ServerMethodDefinition<?, ?>> methods,
             ServerCallExecutorSupplier executors,
             Duration heartbeatPeriod) {
         super(channel, LIMITS, heartbeatPeriod);
-        this.service = service;
+        this.methods = methods;
         this.executors = executors;
     }
 
@@ -87,7 +87,7 @@ final class BulkServerConnection extends BulkConnection {
         if (calls.containsKey(id)) {
             throw new ProtocolException("call " + id + " was opened twice");
         }
-        ServerMethodDefinition<?, ?> method = service.getMethod(name);
+        ServerMethodDefinition<?, ?> method = methods.get(name);
         if (method == null || !BulkMethods.includes(method.getMethodDescriptor())) {
             refuse(id, Status.UNIMPLEMENTED.withDescription("bulk connections do not serve this method"));
         } else if (calls.size() >= MAX_CALLS) {
@@ -112,13 +112,16 @@ final class BulkServerConnection extends BulkConnection {
 
         private final int id;
         private final ServerMethodDefinition<Q, R> method;
-        private final BulkSender.Lane lane = sender.openLane(this::onReady);
+        private final BulkSender.Lane lane;
 
         /** Requests that the listener has not got. The thread that takes one out releases it. */
         private final Queue<BulkFrame> inbox = new ConcurrentLinkedQueue<>();
 
         /** Bytes of requests for which the client has got no credit. */
         private final AtomicInteger uncredited = new AtomicInteger();
+
+        /** Requests that the listener has asked for. One counts until the listener has returned from it. */
+        private final AtomicInteger demand = new AtomicInteger();
 
         private volatile boolean hasStarted;
         private volatile boolean isHalfClosed;
@@ -134,9 +137,13 @@ final class BulkServerConnection extends BulkConnection {
         /** The part of {@link #uncredited} that the listener has got. */
         private int processed;
 
+        /** Only for callbacks. */
+        private boolean hasDeliveredHalfClose;
+
         Call(int id, ServerMethodDefinition<Q, R> method) {
             this.id = id;
             this.method = method;
+            this.lane = sender.openLane(this::onReady, BulkMethods.isConversation(method.getMethodDescriptor()));
         }
 
         private void start() {
@@ -164,7 +171,7 @@ final class BulkServerConnection extends BulkConnection {
                 }
                 case BULK_FRAME_TYPE_HALF_CLOSE -> {
                     isHalfClosed = true;
-                    callBack(this::deliverHalfClose);
+                    callBack(this::deliver);
                 }
                 case BULK_FRAME_TYPE_CANCEL -> cancel();
                 default -> throw new ProtocolException("the client has sent " + frame.type());
@@ -172,10 +179,21 @@ final class BulkServerConnection extends BulkConnection {
         }
 
         private void deliver() {
-            BulkFrame frame = inbox.poll();
-            if (frame == null) {
-                return;
+            for (BulkFrame frame = takeDemanded(); frame != null; frame = takeDemanded()) {
+                deliver(frame);
+                demand.decrementAndGet();
             }
+            if (isHalfClosed && inbox.isEmpty() && !hasDeliveredHalfClose) {
+                hasDeliveredHalfClose = true;
+                deliverHalfClose();
+            }
+        }
+
+        private @Nullable BulkFrame takeDemanded() {
+            return demand.get() > 0 ? inbox.poll() : null;
+        }
+
+        private void deliver(BulkFrame frame) {
             try {
                 processed += frame.messageBytes();
                 if (!hasEnded) {
@@ -263,9 +281,13 @@ final class BulkServerConnection extends BulkConnection {
             }
         }
 
-        /** Requests are delivered as they arrive. */
         @Override
-        public void request(int messages) {}
+        public void request(int messages) {
+            if (demand.getAndAdd(messages) == 0 && !inbox.isEmpty()) {
+                // Not on this thread, which may hold locks.
+                channel.eventLoop().execute(() -> callBack(this::deliver));
+            }
+        }
 
         @Override
         public void sendHeaders(Metadata headers) {}

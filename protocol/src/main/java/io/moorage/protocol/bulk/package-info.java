@@ -1,9 +1,9 @@
 /**
- * A second transport for the two gRPC methods that carry the bytes of extents, {@link io.moorage.protocol.bulk.BulkMethods}. It needs a
+ * A second transport for the gRPC methods that carry the bytes of extents and the small calls, {@link io.moorage.protocol.bulk.BulkMethods}. It needs a
  * fraction of HTTP/2's CPU time (docs/decisions/0057). Start reading at {@link io.moorage.protocol.bulk.BulkChannel} and
  * {@link io.moorage.protocol.bulk.BulkServer}. The package knows nothing of groups, volumes or disks.
  *
- * <p>Callers and handlers use gRPC's interfaces, and do not know which transport carries a call. They must use asynchronous stubs with
+ * <p>Callers and handlers use gRPC's interfaces, and do not know which transport carries a call. They must use asynchronous stubs, callers with
  * automatic flow control, and send only while the call is ready. Request headers and deadlines are not transmitted.
  *
  * <h2>Protocol</h2>

@@ -103,7 +103,8 @@ public final class ConfigSource {
                 .anyMatch(key -> variable.startsWith(variable(key.substring(0, key.indexOf('.'))) + "_"));
     }
 
-    private static String variable(String key) {
+    /** Returns the environment variable of a key. */
+    public static String variable(String key) {
         return PREFIX + key.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
     }
 

@@ -11,6 +11,7 @@ import java.security.cert.CertificateFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
 
 /** Trusts servers that certain certificate authorities vouch for, and no others. */
 public final class CaCertificates {
@@ -40,7 +41,10 @@ public final class CaCertificates {
     /** @param pem one or more certificates */
     public static SSLContext context(String pem) throws GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, trustManagers(pem), null);
+        context.init(
+                null,
+                new TrustManager[] {new PinningTrustManager((X509ExtendedTrustManager) trustManagers(pem)[0])},
+                null);
         return context;
     }
 }

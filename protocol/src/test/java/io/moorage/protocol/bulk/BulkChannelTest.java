@@ -24,10 +24,14 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.moorage.protocol.v1.AnswerBatch;
 import io.moorage.protocol.v1.BulkFrameType;
+import io.moorage.protocol.v1.Call;
+import io.moorage.protocol.v1.CallBatch;
 import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import io.moorage.protocol.v1.ReadExtentsResponse;
+import io.moorage.protocol.v1.StoreServiceGrpc;
 import io.moorage.protocol.v1.WriteExtentRequest;
 import io.moorage.protocol.v1.WriteExtentResponse;
 import io.netty.buffer.ByteBuf;
@@ -46,6 +50,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -54,6 +59,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -179,6 +185,44 @@ class BulkChannelTest {
         for (Upload upload : ended) {
             assertThat(upload.result()).isEqualTo(1);
         }
+    }
+
+    @Test
+    void aConversationDeliversOnlyWhatItsHandlerRequests() throws Exception {
+        start(true, BulkConnection.HEARTBEAT_PERIOD);
+        BlockingQueue<String> received = new LinkedBlockingQueue<>();
+        CompletableFuture<ServerCall<CallBatch, AnswerBatch>> opened = new CompletableFuture<>();
+        bulk.add(ServerServiceDefinition.builder(StoreServiceGrpc.SERVICE_NAME)
+                .addMethod(StoreServiceGrpc.getConverseMethod(), (call, headers) -> {
+                    opened.complete(call);
+                    return new ServerCall.Listener<>() {
+                        @Override
+                        public void onMessage(CallBatch batch) {
+                            received.add("call " + batch.getCalls(0).getId());
+                        }
+
+                        @Override
+                        public void onHalfClose() {
+                            received.add("end");
+                        }
+                    };
+                })
+                .build());
+        var conversation = StoreServiceGrpc.newBlockingV2Stub(channel).converse();
+        for (int id = 1; id <= 3; id++) {
+            conversation.write(
+                    CallBatch.newBuilder().addCalls(Call.newBuilder().setId(id)).build());
+        }
+        conversation.halfClose();
+        ServerCall<CallBatch, AnswerBatch> call = opened.get(30, TimeUnit.SECONDS);
+        call.request(1);
+        assertThat(received.poll(30, TimeUnit.SECONDS)).isEqualTo("call 1");
+        // The connection has delivered the conversation's frames when a later call is answered.
+        assertThat(download(1)).isEqualTo(CHUNK);
+        assertThat(received).isEmpty();
+        call.request(2);
+        eventually(() -> received.size() == 3);
+        assertThat(received).containsExactly("call 2", "call 3", "end");
     }
 
     @Test

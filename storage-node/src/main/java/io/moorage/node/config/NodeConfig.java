@@ -1,6 +1,7 @@
 package io.moorage.node.config;
 
 import io.moorage.node.store.GroupStore;
+import io.moorage.protocol.InProcess;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.ConfigSource;
 import java.net.InetAddress;
@@ -51,7 +52,12 @@ public record NodeConfig(
      * @param bind the address to listen on
      * @param healthPort gRPC health service, the only one without TLS
      */
-    public record Network(String host, String bind, int servicePort, int raftPort, int metricsPort, int healthPort) {}
+    public record Network(String host, String bind, int servicePort, int raftPort, int metricsPort, int healthPort) {
+        /** Whether the node opens no port, and serves only its own process. Its groups then have no other members. */
+        public boolean isInProcess() {
+            return host.equals(InProcess.HOST);
+        }
+    }
 
     /** @param directory holds the files of a {@link io.moorage.protocol.tls.TlsIdentity}; null: no TLS, on loopback only */
     public record Tls(Path directory) {}

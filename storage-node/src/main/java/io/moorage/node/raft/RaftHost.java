@@ -85,6 +85,7 @@ public final class RaftHost implements AutoCloseable {
     private final FormatUpgrade formatUpgrade;
     private final LeaderWatch leaderWatch;
     private final PeerAddressWatch peerAddresses;
+    private volatile Runnable onActivity = () -> {};
 
     /** @param identity certificate of this node; null without TLS */
     public RaftHost(NodeConfig config, StorageDirectory directory, ReplicaResources resources, TlsIdentity identity)
@@ -148,6 +149,11 @@ public final class RaftHost implements AutoCloseable {
         server.start();
     }
 
+    /** @param listener is called before each command that this node proposes, and each change of its replicas or keys */
+    public void onActivity(Runnable listener) {
+        onActivity = listener;
+    }
+
     /** This node's member id. */
     public String nodeId() {
         return groups.nodeId();
@@ -179,10 +185,12 @@ public final class RaftHost implements AutoCloseable {
     }
 
     public EncryptedReplicas encrypted() {
+        onActivity.run();
         return encrypted;
     }
 
     public GroupMembership membership() {
+        onActivity.run();
         return membership;
     }
 
@@ -222,11 +230,13 @@ public final class RaftHost implements AutoCloseable {
     }
 
     public Proposer proposer(UUID group) {
+        onActivity.run();
         return groups.proposer(group);
     }
 
     /** Proposes a command of this node's own, with a deadline of 10 s. */
     public CompletableFuture<Result> propose(UUID group, Command command) {
+        onActivity.run();
         return groups.propose(group, command);
     }
 

@@ -10,6 +10,7 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.InProcess;
 import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.CurrentTermRequest;
@@ -61,12 +62,14 @@ public final class PeerClient implements AutoCloseable {
     public ManagedChannel channel(String address) {
         return channels.computeIfAbsent(
                 address,
-                target -> NettyChannelBuilder.forTarget(target, credentials)
-                        .idleTimeout(2, TimeUnit.MINUTES)
-                        .keepAliveTime(20, TimeUnit.SECONDS)
-                        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, NodeConnections.CONNECT_TIMEOUT_MS)
-                        .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-                        .build());
+                target -> InProcess.isAddress(target)
+                        ? InProcess.channel(target).build()
+                        : NettyChannelBuilder.forTarget(target, credentials)
+                                .idleTimeout(2, TimeUnit.MINUTES)
+                                .keepAliveTime(20, TimeUnit.SECONDS)
+                                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, NodeConnections.CONNECT_TIMEOUT_MS)
+                                .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+                                .build());
     }
 
     /** Reconnects to peers whose connection is down: strong reads need answers of a majority. To be called every second. */

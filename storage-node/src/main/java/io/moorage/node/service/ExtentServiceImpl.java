@@ -213,8 +213,8 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
     @Override
     public void checkReferences(CheckReferencesRequest request, StreamObserver<CheckReferencesResponse> observer) {
         GrpcCalls.answer(executor, observer, () -> {
-            try (Replica.Reading reading =
-                    raft.replica(GrpcCalls.groupId(request.getGroupId())).readNow()) {
+            try (Replica.Reading reading = raft.replica(GrpcCalls.groupId(request.getGroupId()))
+                    .read(request.getMinVersion(), GrpcCalls.deadline(0))) {
                 return reading.view().checkReferences(request.getVolumeId());
             }
         });

@@ -197,7 +197,10 @@ public final class LeaderWatch {
             long sinceLastRunMs = TimeUnit.NANOSECONDS.toMillis(now - lastRunNanos) + 1;
             lastRunNanos = now;
             RaftPeerId leader = info.getLeaderId();
-            FollowerInfoProto follower = info.getRoleInfoProto().getFollowerInfo();
+            // A leader's role describes all its followers, which is expensive.
+            FollowerInfoProto follower = info.isFollower()
+                    ? info.getRoleInfoProto().getFollowerInfo()
+                    : FollowerInfoProto.getDefaultInstance();
             boolean isHeard = leader != null
                     && (follower.getOutstandingOp() > 0
                             || follower.getLeaderInfo().getLastRpcElapsedTimeMs() <= sinceLastRunMs);

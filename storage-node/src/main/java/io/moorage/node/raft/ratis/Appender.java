@@ -1,9 +1,14 @@
 package io.moorage.node.raft.ratis;
 
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
@@ -13,29 +18,45 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a leader's log to one follower, on a thread of its own. It differs from Ratis' appender in two ways:
+ * Sends a leader's log to one follower, on a thread of its own. It differs from Ratis' appender in three ways:
  *
  * <ul>
  *   <li>The thread is woken only if it has something to send. Ratis wakes it for each entry, each reply and each commit; most of these
  *       wake-ups find nothing to do ({@code docs/decisions/0024}).
  *   <li>A follower learns of a commit with the next request. If none follows within {@value #ANNOUNCE_AFTER_MS} ms of the last one, an early
  *       heartbeat announces the commit ({@code docs/decisions/0022}). If that is lost, the next regular heartbeat does.
+ *   <li>A follower that the majority can spare gets its entries in batches: see {@link SpareHold}.
  * </ul>
  *
  * Only the appender's thread writes the fields.
  */
 @NullMarked
 final class Appender extends GrpcLogAppender {
-    /** At 50 log entries per second or more, the entries themselves announce all commits. */
-    private static final long ANNOUNCE_AFTER_MS = 20;
+    /** At 20 log entries per second or more, the entries themselves announce all commits. */
+    private static final long ANNOUNCE_AFTER_MS = 50;
 
     /** The index up to which the requests so far let the follower commit. */
     private volatile long announcedIndex = RaftLog.INVALID_LOG_INDEX;
 
     private volatile long lastRequestNanos = System.nanoTime();
 
-    Appender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
+    private final SpareHold hold = new SpareHold(System.nanoTime());
+    private final Set<Appender> ofNode;
+
+    /** @param ofNode all appenders of this node; one is in it from its start until it stops */
+    Appender(RaftServer.Division server, LeaderState state, FollowerInfo follower, Set<Appender> ofNode) {
         super(server, state, follower);
+        this.ofNode = ofNode;
+    }
+
+    @Override
+    public void run() throws IOException {
+        ofNode.add(this);
+        try {
+            super.run();
+        } finally {
+            ofNode.remove(this);
+        }
     }
 
     @Override
@@ -53,7 +74,7 @@ final class Appender extends GrpcLogAppender {
 
     @Override
     public boolean shouldSendAppendEntries() {
-        return super.shouldSendAppendEntries() || isAnnouncementDue();
+        return (super.shouldSendAppendEntries() || isAnnouncementDue()) && !isHeld();
     }
 
     /** If the reply or the commit comes after this wait, Ratis calls {@link #notifyLogAppender} for it. */
@@ -61,7 +82,9 @@ final class Appender extends GrpcLogAppender {
     public long getWaitTimeMs() {
         // Read first: the announcement may become due while Ratis computes its own time.
         long untilAnnouncementMs = untilAnnouncementMs();
-        long usualMs = super.getWaitTimeMs();
+        long now = System.nanoTime();
+        hold.check(now, getRaftLog().getNextIndex() - 1, getRaftLog().getLastCommittedIndex());
+        long usualMs = Math.min(hold.maxSleepMs(now), super.getWaitTimeMs());
         return untilAnnouncementMs > 0 && announcedIndex < lastSentIndex()
                 ? Math.min(usualMs, untilAnnouncementMs)
                 : usualMs;
@@ -70,12 +93,20 @@ final class Appender extends GrpcLogAppender {
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean isHeartbeat)
             throws RaftLogIOException {
+        if (!isHeartbeat && isHeld()) {
+            return null;
+        }
+        long lastIndex = getRaftLog().getNextIndex() - 1;
         AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, isHeartbeat);
         if (request == null && isAnnouncementDue()) {
             request = super.newAppendEntriesRequest(callId, true);
         }
         if (request != null) {
             lastRequestNanos = System.nanoTime();
+            int count = request.getEntriesCount();
+            if (count > 0 && request.getEntries(count - 1).getIndex() >= lastIndex) {
+                hold.sentAll(lastRequestNanos, lastIndex);
+            }
             // A heartbeat names no previous entry while entries are unanswered, and then commits nothing.
             if (request.hasPreviousLog()) {
                 long end = request.getPreviousLog().getIndex() + request.getEntriesCount();
@@ -83,6 +114,30 @@ final class Appender extends GrpcLogAppender {
             }
         }
         return request;
+    }
+
+    private boolean isHeld() {
+        if (!hold.isOpen(System.nanoTime()) || getHeartbeatWaitTimeMs() <= 0) {
+            return false;
+        }
+        RaftConfiguration members = getServer().getRaftConf();
+        if (!members.getPreviousPeers().isEmpty() || members.getPeer(getFollowerId()) == null) {
+            return false;
+        }
+        List<SpareHold.Progress> others = new ArrayList<>(2);
+        for (Appender other : ofNode) {
+            if (other != this
+                    && other.getLeaderState() == getLeaderState()
+                    && members.getPeer(other.getFollowerId()) != null) {
+                others.add(other.progress());
+            }
+        }
+        return SpareHold.isSpare(progress(), others, members.getCurrentPeers().size());
+    }
+
+    private SpareHold.Progress progress() {
+        long sinceAnswer = getFollower().getLastRpcResponseTime().elapsedTime().toLong(TimeUnit.NANOSECONDS);
+        return new SpareHold.Progress(getFollower().getMatchIndex(), System.nanoTime() - sinceAnswer);
     }
 
     private boolean isAnnouncementDue() {

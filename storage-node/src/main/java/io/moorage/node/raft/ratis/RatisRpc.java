@@ -1,5 +1,7 @@
 package io.moorage.node.raft.ratis;
 
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcServices;
@@ -33,6 +35,8 @@ public final class RatisRpc implements RpcType {
     }
 
     private static final class Factory extends GrpcFactory {
+        private final Set<Appender> appenders = new CopyOnWriteArraySet<>();
+
         private Factory(Parameters parameters) {
             super(parameters);
         }
@@ -44,7 +48,7 @@ public final class RatisRpc implements RpcType {
 
         @Override
         public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-            return new Appender(server, state, follower);
+            return new Appender(server, state, follower, appenders);
         }
     }
 }

@@ -81,6 +81,10 @@ public final class RatisSettings {
     }
 
     private static void transport(RaftProperties p, NodeConfig config) {
+        if (config.network().isInProcess()) {
+            RaftConfigKeys.Rpc.setType(p, new SoleMemberRpc());
+            return;
+        }
         RaftConfigKeys.Rpc.setType(p, new RatisRpc());
         GrpcConfigKeys.Server.setHost(p, config.network().bind());
         GrpcConfigKeys.Server.setPort(p, config.network().raftPort());
