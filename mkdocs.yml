@@ -31,6 +31,8 @@ nav:
       - tutorial/claims.md
   - How to:
       - how-to/use-the-console.md
+      - how-to/run-one-container.md
+      - how-to/move-into-a-cluster.md
       - how-to/run-on-kubernetes.md
       - how-to/configure-pods.md
       - how-to/operate-a-cluster.md

@@ -21,10 +21,12 @@ from comparison.peers import PEERS
 from comparison.report import Report
 from comparison.rows import GIB, KIB, MIB, ROWS, Amounts, size_text
 from comparison.schedule import COLD, WARM, Plan, Run
+from comparison.single import SINGLE_PEERS, Serve
 from comparison.store import PORTS_PER_STORE, Store, find_program
 
 CHECKOUT = Path(__file__).resolve().parent.parent
-STORES = ("moorage", *PEERS)
+CLUSTERS = ("moorage", *PEERS)
+STORES = (*CLUSTERS, "serve", *SINGLE_PEERS)
 # Free space beside the content: for logs, indexes, and the reserve of Moorage's nodes.
 SPARE_BYTES = 4 * GIB
 ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
@@ -83,7 +85,8 @@ def parse_options() -> argparse.Namespace:
     usual = [row.name for row in ROWS if row.by_default]
     rare = " and ".join(name for name in rows if name not in usual)
     add("--tools", type=Path, metavar="DIR", help="has wrk and the other stores in bin/ (default: the PATH has them)")
-    add("--stores", type=names(STORES), help=f"of {', '.join(STORES)} (default: all; moorage with --other*)")
+    add("--stores", type=names(STORES), help=f"of {', '.join(STORES)} (default: the clusters; moorage with --other*)")
+    add("--cgroup", type=Path, metavar="DIR", help="control group for serve, such as one with a memory limit")
     add("--rows", type=names(rows), default=usual, help=f"of {', '.join(rows)} (default: all but {rare})")
     add("--phases", type=names((COLD, WARM)), default="cold,warm", help="(default: %(default)s)")
     add("--seconds", type=number(float, 0.1, 600), default=2, help="length of a turn (default: %(default)s)")
@@ -103,7 +106,7 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     if options.other_env and not options.other:
         options.other = options.moorage
-    options.stores = options.stores or (["moorage"] if options.other else STORES)
+    options.stores = options.stores or (["moorage"] if options.other else CLUSTERS)
     if "moorage" not in options.stores and (options.other or options.env):
         parser.error("--env, --other and --other-env need moorage in --stores")
     if options.directory and not options.directory.is_dir():
@@ -121,9 +124,13 @@ def choose_stores(options: argparse.Namespace, plan: Plan, work: Path) -> list[S
         stores.append(Moorage(*place(), "Moorage", options.moorage, options.nodes, dict(options.env)))
     if options.other:
         stores.append(Moorage(*place(), "other Moorage", options.other, options.nodes, dict(options.other_env)))
+    if "serve" in options.stores:
+        stores.append(Serve(*place(), options.moorage, options.cgroup))
     for name in options.stores:
         if name in PEERS:
             stores.append(PEERS[name](*place(), options.tools))
+        elif name in SINGLE_PEERS:
+            stores.append(SINGLE_PEERS[name](*place(), options.tools))
     rows = [row for row in plan.rows if WARM in plan.phases or not row.large_set]
     stores = [store for store in stores if any(map(store.supports, rows))]
     if not stores:

@@ -25,39 +25,7 @@
   <dependencies>
     <dependency>
       <groupId>io.moorage</groupId>
-      <artifactId>moorage-storage-node</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.moorage</groupId>
-      <artifactId>moorage-api-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.moorage</groupId>
-      <artifactId>moorage-console</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.moorage</groupId>
-      <artifactId>moorage-operator</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.moorage</groupId>
-      <artifactId>moorage-mover</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.moorage</groupId>
-      <artifactId>moorage-mount</artifactId>
-    </dependency>
-    <!-- Not in the image. It must be built first, because it makes the class archive. -->
-    <dependency>
-      <groupId>io.moorage</groupId>
       <artifactId>moorage-cli</artifactId>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
   </dependencies>
 
@@ -120,7 +88,7 @@
         <version>3.5.2</version>
         <configuration>
           <container>
-            <!-- The container's arguments choose the program: a main class and its configuration file. -->
+            <!-- The container's arguments choose the program: a main class and its configuration file, or a command such as serve. -->
             <entrypoint>
               <arg>java</arg>
               <arg>${image.sharing}</arg>
@@ -131,10 +99,15 @@
               <arg>-Xlog:cds*=off</arg>
               <arg>-cp</arg>
               <arg>@/app/class-path</arg>
+              <arg>io.moorage.cli.ImageCommand</arg>
             </entrypoint>
             <environment>
               <!-- Options of every program. Those that depend on the pod, such as the heap, are in JAVA_TOOL_OPTIONS. -->
               <JDK_JAVA_OPTIONS>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:MetaspaceSize=128m</JDK_JAVA_OPTIONS>
+              <!-- The options of serve, as in the launcher, and of its health check. Every pod of the chart and of the operator replaces them. -->
+              <JAVA_TOOL_OPTIONS>${image.sharing} -Xlog:cds*=off -XX:+UseSerialGC -XX:-UsePerfData -Xms96m -XX:MaxRAMPercentage=35 -XX:+UseCompressedOops -XX:ReservedCodeCacheSize=240m -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1 -Djdk.reflect.useNativeAccessorOnly=true -Djava.library.path=/app</JAVA_TOOL_OPTIONS>
+              <!-- Java decodes file names by the locale. -->
+              <LC_ALL>C.UTF-8</LC_ALL>
             </environment>
             <args>
               <arg>io.moorage.operator.OperatorMain</arg>
@@ -147,7 +120,7 @@
             <filesModificationTime>${project.build.outputTimestamp}</filesModificationTime>
             <labels>
               <org.opencontainers.image.title>Moorage</org.opencontainers.image.title>
-              <org.opencontainers.image.description>Storage node, API server, operator and CSI driver of Moorage</org.opencontainers.image.description>
+              <org.opencontainers.image.description>Storage node, API server, operator, CSI driver and command of Moorage</org.opencontainers.image.description>
               <org.opencontainers.image.version>${project.version}</org.opencontainers.image.version>
               <org.opencontainers.image.licenses>Apache-2.0</org.opencontainers.image.licenses>
             </labels>
@@ -180,7 +153,21 @@
                     <from>${image.files}</from>
                     <into>/app</into>
                   </path>
+                  <path>
+                    <from>${project.basedir}/root</from>
+                    <into>/</into>
+                  </path>
                 </paths>
+                <permissions>
+                  <permission>
+                    <file>/data</file>
+                    <mode>777</mode>
+                  </permission>
+                  <permission>
+                    <file>/usr/local/bin/moorage</file>
+                    <mode>755</mode>
+                  </permission>
+                </permissions>
               </extraDirectories>
               <outputPaths>
                 <tar>${image.archive}</tar>

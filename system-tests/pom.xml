@@ -90,6 +90,33 @@
 
   <profiles>
     <profile>
+      <id>drills</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- The tests of S3 that need only ports and users, once more, against `moorage serve`. -->
+                <id>s3-of-serve</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <test>S3CopyOfReplacedTest,S3ErrorsTest,S3InterruptedTest,S3MinioTest,S3MultipartTest,S3ObjectsTest,S3OptionsTest,S3RequestsTest,S3ToolsTest</test>
+                  <reportNameSuffix>serve</reportNameSuffix>
+                  <systemPropertyVariables>
+                    <moorage.test.serve>true</moorage.test.serve>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <id>journeys</id>
       <properties>
         <axe.version>4.11.3</axe.version>

@@ -93,9 +93,19 @@ def crowd(work: Work) -> float:
 
 
 def settle() -> None:
-    """Keeps what a row has left to do out of the next one: unsynced writes, and the third copy."""
+    """Keeps what a row has left to do out of the next one: unsynced writes, the third copy, and compaction."""
     os.sync()
-    time.sleep(0.5)
+    deadline = time.monotonic() + 30
+    while True:
+        before = idle_seconds()
+        time.sleep(0.5)
+        if idle_seconds() - before > 0.5 * 0.8 * (os.cpu_count() or 1) or time.monotonic() > deadline:
+            return
+
+
+def idle_seconds() -> float:
+    """Returns the idle time of all cores since the machine has started."""
+    return float(Path("/proc/uptime").read_text().split()[1])
 
 
 def seconds_until_synced(work: Work, start: float) -> float:

@@ -41,13 +41,17 @@ class Moorage(S3Store):
 
     def start(self) -> None:
         self.run(self._launcher, "up", "--nodes", str(self._nodes), "--port-base", str(self.port), "--volume", BUCKET)
-        printed = self.run(self._launcher, "user", "create", "bench", "--grant", f"{BUCKET}:Admin")
-        keys = dict(line.split("=", 1) for line in printed.splitlines() if "=" in line)
-        access_key, secret_key = keys["AWS_ACCESS_KEY_ID"], keys["AWS_SECRET_ACCESS_KEY"]
+        access_key, secret_key = self.create_user()
         basic = base64.b64encode(f"{access_key}:{secret_key}".encode()).decode()
         self._authorization = {"Authorization": f"Basic {basic}"}
         self.connect(self.port + S3_PORT_OFFSET, access_key, secret_key, create_bucket=False)
         self.pids = {file.stem: int(file.read_text().split()[0]) for file in sorted(self._data.glob("run/*.pid"))}
+
+    def create_user(self) -> tuple[str, str]:
+        """Returns the access key and the secret with which the requests are sent."""
+        printed = self.run(self._launcher, "user", "create", "bench", "--grant", f"{BUCKET}:Admin")
+        keys = dict(line.split("=", 1) for line in printed.splitlines() if "=" in line)
+        return keys["AWS_ACCESS_KEY_ID"], keys["AWS_SECRET_ACCESS_KEY"]
 
     def stop(self) -> None:
         if self._data.exists():

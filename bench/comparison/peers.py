@@ -70,6 +70,8 @@ class Minio(Peer, S3Store):
         "Erasure code of 2 data and 2 parity shards, synced; it cannot keep whole copies"
     )
     copies = 2
+    drives = "drive{0...3}"
+    storage_class = "EC:2"
 
     def version(self) -> str:
         return self.version_from(r"RELEASE\.([\d-]+)", self.program, "--version")
@@ -79,14 +81,14 @@ class Minio(Peer, S3Store):
         self.environment |= {
             "MINIO_ROOT_USER": access_key,
             "MINIO_ROOT_PASSWORD": secret_key,
-            "MINIO_STORAGE_CLASS_STANDARD": "EC:2",
+            "MINIO_STORAGE_CLASS_STANDARD": self.storage_class,
             # Lets drives be directories of the root file system.
             "MINIO_CI_CD": "1",
             "MINIO_BROWSER": "off",
             "MINIO_UPDATE": "off",
             "MINIO_CALLHOME_ENABLE": "off",
         }
-        drives = f"{self.directory}/drive{{0...3}}"
+        drives = f"{self.directory}/{self.drives}"
         self.spawn("minio", self.program, "server", "--quiet", "--address", self.address(0), drives)
         self.connect(self.port, access_key, secret_key, create_bucket=True)
 

@@ -86,6 +86,7 @@ class Store(ABC):
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(child.pid, signal.SIGKILL)
             child.wait()
+        self._children.clear()
 
     def spawn(self, name: str, *command: str) -> None:
         with (self.directory / f"{name}.log").open("wb") as log:
@@ -126,7 +127,7 @@ class Store(ABC):
             except OSError as error:
                 if time.monotonic() > deadline:
                     raise BenchError(f"{self.name} is not ready after {START_SECONDS} s: {error}") from error
-                time.sleep(0.25)
+                time.sleep(0.02)
 
     def cpu_seconds(self) -> dict[str, float]:
         """Returns the user and system time of each process."""
@@ -188,8 +189,14 @@ class S3Store(Store):
     def connect(self, port: int, access_key: str, secret_key: str, *, create_bucket: bool) -> None:
         self._signer = Presigner(port, access_key, secret_key)
         if create_bucket:
-            self.retry(self._signer.request("PUT", f"/{BUCKET}").send)
+            self.retry(self._ensure_bucket)
         self.retry(self.put(Api.OBJECTS, "ready", 1).send)
+
+    def _ensure_bucket(self) -> None:
+        try:
+            self._signer.request("GET", f"/{BUCKET}", "list-type=2&max-keys=1").send()
+        except OSError:
+            self._signer.request("PUT", f"/{BUCKET}").send()
 
     def supports(self, row: Row) -> bool:
         return row.api is Api.OBJECTS

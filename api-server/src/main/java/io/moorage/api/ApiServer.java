@@ -256,7 +256,7 @@ public final class ApiServer implements AutoCloseable {
     public void start() {
         server.start();
         s3.start();
-        webhooks.start();
+        webhooks.start(() -> limiter.traffic().total().requests());
         bucketUpgrade.start();
         lifecycleDay.start();
         traffic.start();

@@ -7,9 +7,7 @@ import io.moorage.api.config.ApiConfig;
 import io.moorage.api.http.AuditLog;
 import io.moorage.api.kubernetes.KubernetesConnection;
 import io.moorage.api.kubernetes.KubernetesControlPlane;
-import io.moorage.api.kubernetes.KubernetesUsers;
 import io.moorage.client.MoorageClient;
-import io.moorage.client.cache.ExtentCache;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.NodeConnections;
@@ -60,24 +58,7 @@ public final class ApiServerMain {
                     KubernetesControlPlane.seeds(kubernetes), config.limits().concurrentUploads(), identity);
             ClusterKeys keys = config.readEncryptionKeys();
             client.setClusterKeys(() -> keys);
-            if (config.cache().isEnabled()) {
-                client.setExtentCache(ExtentCache.start(config.cache()));
-            }
-            KubernetesControlPlane plane = new KubernetesControlPlane(kubernetes, client, identity);
-            plane.start();
-            KubernetesUsers users = new KubernetesUsers(kubernetes);
-            users.start();
-            ApiServer server = new ApiServer(
-                    config,
-                    plane,
-                    plane.settings(),
-                    plane.resources(config.kubernetes()),
-                    client::store,
-                    client::kv,
-                    users,
-                    plane.tokenVerifier());
-            client.extentCache().ifPresent(server::export);
-            server.export(client.callCounts());
+            ClusterApiServer server = new ClusterApiServer(config, kubernetes, client, identity);
             server.start();
             CountDownLatch stopped = new CountDownLatch(1);
             Runtime.getRuntime()
@@ -85,9 +66,6 @@ public final class ApiServerMain {
                             () -> {
                                 log.info("API server stops");
                                 server.close();
-                                users.close();
-                                plane.close();
-                                client.close();
                                 stopped.countDown();
                             },
                             "stop"));

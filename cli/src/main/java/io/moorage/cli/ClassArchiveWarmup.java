@@ -108,9 +108,13 @@ final class ClassArchiveWarmup {
                 .start();
     }
 
+    static int randomPortBase() {
+        return ThreadLocalRandom.current().nextInt(FIRST_PORT, LAST_PORT_BASE);
+    }
+
     private static LocalCluster createCluster(Path directory) throws IOException {
         for (int attempt = 1; ; attempt++) {
-            int portBase = ThreadLocalRandom.current().nextInt(FIRST_PORT, LAST_PORT_BASE);
+            int portBase = randomPortBase();
             try {
                 return LocalCluster.create(directory, NODES, 0, portBase, HEAP_MIB);
             } catch (Failure e) {

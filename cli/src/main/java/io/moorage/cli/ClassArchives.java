@@ -4,7 +4,9 @@ import io.moorage.cli.process.ClassArchive;
 import io.moorage.cli.process.JavaCommand;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.localkubernetes.controllers.VolumeClaims;
+import io.moorage.node.kv.RocksLibrary;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.SystemFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +16,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -21,8 +24,8 @@ import org.jspecify.annotations.NullMarked;
  * {@link ClassArchiveWarmup} and lists the classes that it loads. Others then write one archive each. On an older JDK, the first JVM writes the only
  * archive as it ends (JEP 350).
  *
- * <p>Without an argument it makes the archives of commands and local clusters. With the class path of the container image as its
- * argument, it makes the image's archive. An archive is valid for one build of the JDK and one set of jars.
+ * <p>Without an argument it makes the archives of commands and local clusters. With "serve" it makes that of {@code moorage serve}, by
+ * {@link ServeWarmup}. With the class path of the container image as its argument, it makes the image's archive. An archive is valid for one build of the JDK and one set of jars.
  */
 @NullMarked
 final class ClassArchives {
@@ -41,49 +44,74 @@ final class ClassArchives {
     public static void main(String[] arguments) throws IOException, InterruptedException {
         ClassArchives archives = new ClassArchives(Path.of(System.getProperty(ClassArchive.DIRECTORY)));
         Runtime.getRuntime().addShutdownHook(new Thread(archives::cleanUp, "clean up"));
-        if (arguments.length > 0) {
-            archives.write(List.of(ClassArchive.IMAGE), archives.listClasses(), arguments[0]);
+        if (List.of(arguments).equals(List.of("serve"))) {
+            archives.write(List.of(ClassArchive.SERVE), archives.listClasses(ServeWarmup.class), CLASS_PATH);
+            archives.unpackRocksDb();
+        } else if (arguments.length > 0) {
+            // The ids of two lists would collide. Only the classes of other loaders need them.
+            List<String> both = Stream.concat(
+                            archives.listClasses(ServeWarmup.class).stream(),
+                            archives.listClasses(ClassArchiveWarmup.class).stream())
+                    .filter(line -> !line.contains(" source: "))
+                    .map(line -> line.replaceFirst(" id: \\d+$", ""))
+                    .distinct()
+                    .toList();
+            archives.write(List.of(ClassArchive.IMAGE), both, arguments[0]);
+            archives.unpackRocksDb();
         } else if (ClassArchive.areSeparate()) {
             archives.write(
                     List.of(ClassArchive.CONTROL_PLANE, ClassArchive.NODE, ClassArchive.COMMAND),
-                    archives.listClasses(),
+                    archives.listClasses(ClassArchiveWarmup.class),
                     CLASS_PATH);
         } else {
-            archives.train(List.of("-XX:ArchiveClassesAtExit=" + ClassArchive.COMMAND.in(archives.work)));
+            archives.train(
+                    ClassArchiveWarmup.class,
+                    List.of("-XX:ArchiveClassesAtExit=" + ClassArchive.COMMAND.in(archives.work)));
             archives.publish(ClassArchive.COMMAND);
         }
     }
 
-    private List<String> listClasses() throws IOException, InterruptedException {
+    private List<String> listClasses(Class<?> program) throws IOException, InterruptedException {
         Path list = work.resolve("classes");
         // The JVMs that write the archives verify the classes.
-        train(List.of(
-                "-XX:DumpLoadedClassList=" + list,
-                "-XX:+UnlockDiagnosticVMOptions",
-                "-XX:-BytecodeVerificationRemote"));
+        train(
+                program,
+                List.of(
+                        "-XX:DumpLoadedClassList=" + list,
+                        "-XX:+UnlockDiagnosticVMOptions",
+                        "-XX:-BytecodeVerificationRemote"));
         return Files.readAllLines(list);
     }
 
-    private void train(List<String> recording) throws IOException, InterruptedException {
+    private void train(Class<?> program, List<String> recording) throws IOException, InterruptedException {
         try {
-            await(startTraining(recording));
+            await(startTraining(program, recording));
         } catch (IOException e) {
             // For example, another program has taken one of the ports.
             System.err.println("repeating the training run: " + Reasons.of(e));
-            await(startTraining(recording));
+            await(startTraining(program, recording));
         }
     }
 
-    private Process startTraining(List<String> recording) throws IOException {
+    private Process startTraining(Class<?> program, List<String> recording) throws IOException {
         List<String> options = new ArrayList<>(recording);
         options.addAll(List.of(
                 "-Dlogback.configurationFile=moorage-local-logback.xml",
                 "-Dmoorage.log=" + work.resolve("log"),
                 "-cp",
                 CLASS_PATH,
-                ClassArchiveWarmup.class.getName(),
+                program.getName(),
                 Files.createTempDirectory(work, "cluster").toString()));
         return start(options);
+    }
+
+    /** Puts RocksDB's library beside the archives. A JVM with this directory in java.library.path need not unpack 15 MB at each start. */
+    private void unpackRocksDb() throws IOException {
+        Path unpacked = work.resolve("lib");
+        RocksLibrary.load(unpacked);
+        for (Path library : SystemFiles.listOthers(unpacked)) {
+            Files.move(library, directory.resolve(library.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+        }
     }
 
     private void publish(ClassArchive archive) throws IOException {

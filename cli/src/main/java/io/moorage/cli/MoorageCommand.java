@@ -17,8 +17,10 @@ import io.moorage.cli.commands.MembersCommand;
 import io.moorage.cli.commands.MountCommand;
 import io.moorage.cli.commands.NodeCommands;
 import io.moorage.cli.commands.PutCommand;
+import io.moorage.cli.commands.ReadyCommand;
 import io.moorage.cli.commands.RecoverCommand;
 import io.moorage.cli.commands.RestoreCommand;
+import io.moorage.cli.commands.ServeCommand;
 import io.moorage.cli.commands.SnapshotCommands;
 import io.moorage.cli.commands.StatusCommand;
 import io.moorage.cli.commands.UpCommand;
@@ -71,6 +73,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
 public final class MoorageCommand extends CliCommand {
     private static final List<Class<?>> COMMANDS = List.of(
             UpCommand.class,
+            ServeCommand.class,
+            ReadyCommand.class,
             ConfigCommand.class,
             DownCommand.class,
             StatusCommand.class,
@@ -134,10 +138,23 @@ public final class MoorageCommand extends CliCommand {
     public static int run(Console console, Map<String, String> environment, String... arguments) {
         Session session = new Session(console, environment);
         try {
-            return commandLine(session, arguments).execute(arguments);
+            return ServeCommand.hasNoOptions(arguments)
+                    ? serve(session, arguments)
+                    : commandLine(session, arguments).execute(arguments);
         } finally {
             console.out().flush();
             console.err().flush();
+        }
+    }
+
+    /** Containers have their settings in the environment, and need not wait for picocli. */
+    private static int serve(Session session, String... arguments) {
+        try {
+            return ServeCommand.run(
+                            session, Stream.of(arguments).skip(1).findFirst().map(UserText::path), Map.of())
+                    .number();
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            return handleException(session, e);
         }
     }
 

@@ -26,6 +26,9 @@ import picocli.CommandLine.ScopeType;
  */
 public final class Session {
 
+    /** System property with the directory of the local cluster, if neither an option nor the environment names one. */
+    public static final String DEFAULT_DATA = "moorage.data";
+
     private static final String DEFAULT_API = "http://127.0.0.1:8000";
     private static final String CREDENTIALS = "MOORAGE_CREDENTIALS";
     private static final String CA_FILE = "MOORAGE_CA_FILE";
@@ -45,7 +48,8 @@ public final class Session {
     @Option(
             names = "--allow-http",
             scope = ScopeType.INHERIT,
-            description = "use an http:// URL of another machine, although it transmits the secret key unencrypted")
+            description =
+                    "use, or with `serve` offer, plain HTTP between machines, although it transmits the secret key unencrypted")
     private boolean allowHttp;
 
     @Option(
@@ -86,11 +90,19 @@ public final class Session {
         return json;
     }
 
+    public boolean allowsHttp() {
+        return allowHttp;
+    }
+
+    public Map<String, String> environment() {
+        return environment;
+    }
+
     /** Directory of the local cluster, which may not exist; absolute. */
     public Path dataDirectory() {
         Path chosen = data;
         if (chosen == null) {
-            String variable = environment.getOrDefault("MOORAGE_DATA", "");
+            String variable = variable("MOORAGE_DATA").orElse(System.getProperty(DEFAULT_DATA, ""));
             chosen =
                     variable.isEmpty() ? Path.of(System.getProperty("user.home"), ".moorage") : UserText.path(variable);
         }
@@ -144,7 +156,7 @@ public final class Session {
             return new ApiClient(
                     local(cluster.get()),
                     timeout,
-                    "see `moorage status`; `moorage up` starts what is not running",
+                    "see `moorage status`; `" + cluster.get().startCommand("moorage") + "` starts what is not running",
                     supervisorCheck(cluster.get()));
         }
         return new ApiClient(
@@ -165,8 +177,8 @@ public final class Session {
             // Another user of this machine may listen on its port, and would get the secret key.
             throw Failure.of(
                     ExitCode.UNAVAILABLE,
-                    "the API server of the cluster in " + dataDirectory() + " is not running; `" + moorage()
-                            + " up` starts it");
+                    "the API server of the cluster in " + dataDirectory() + " is not running; `"
+                            + cluster.startCommand(moorage()) + "` starts it");
         }
         Optional<Path> credentials = file(CREDENTIALS);
         return credentials.isPresent() ? withKey(cluster.api(), credentials.get()) : cluster.api();

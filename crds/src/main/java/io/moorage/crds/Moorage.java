@@ -72,8 +72,13 @@ public final class Moorage {
 
     /** Builds a client whose lists and watches survive unknown fields, unreadable {@link MoorageResource}s, and all of Unicode. */
     public static KubernetesClientBuilder clientBuilder() {
+        return clientBuilder(true);
+    }
+
+    /** @param findsKinds false saves loading 500 classes, for a caller that names the class of each resource that it reads */
+    public static KubernetesClientBuilder clientBuilder(boolean findsKinds) {
         return new KubernetesClientBuilder()
-                .withKubernetesSerialization(ResourceJson.serialization())
+                .withKubernetesSerialization(ResourceJson.serialization(findsKinds))
                 .withHttpClientBuilderConsumer(
                         http -> http.addOrReplaceInterceptor("ascii-watches", new AsciiWatches()));
     }

@@ -13,6 +13,7 @@ import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.fabric8.kubernetes.api.model.Status;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import java.io.IOException;
 import java.util.HexFormat;
@@ -26,14 +27,21 @@ final class ResourceJson {
     private ResourceJson() {}
 
     /** Skips unknown fields, so that the resources of a later release can be read during its rollout or after a rollback. */
-    static KubernetesSerialization serialization() {
+    /** @param findsKinds whether to load the classes of all kinds; otherwise a resource of an unexpected kind is read as a generic one */
+    static KubernetesSerialization serialization(boolean findsKinds) {
         SimpleModule module = new SimpleModule("moorage-resources");
         Moorage.resources().forEach(type -> register(module, type));
         ObjectMapper mapper = new ObjectMapper()
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .registerModule(module);
         mapper.getFactory().setCharacterEscapes(new YamlSafeEscapes());
-        return new KubernetesSerialization(mapper, true);
+        KubernetesSerialization serialization = new KubernetesSerialization(mapper, findsKinds);
+        if (!findsKinds) {
+            // Watches report errors as this kind.
+            serialization.registerKubernetesResource(Status.class);
+            Moorage.resources().forEach(serialization::registerKubernetesResource);
+        }
+        return serialization;
     }
 
     private static <R> void register(SimpleModule module, Class<R> type) {

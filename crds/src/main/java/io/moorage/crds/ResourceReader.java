@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.exc.InputCoercionException;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
@@ -12,7 +14,9 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.deser.Deserializers;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Quantity;
@@ -32,9 +36,13 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class ResourceReader {
     private static final int MAX_SHOWN_CHARACTERS = 80;
-    private static final ObjectMapper JSON = new ObjectMapper()
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .addMixIn(Quantity.class, CheckedQuantity.class);
+    private static final ObjectMapper PLAIN = newMapper();
+    private static final ObjectMapper JSON = newMapper().registerModule(new SimpleModule("lazy-kubernetes-types") {
+        @Override
+        public void setupModule(SetupContext context) {
+            context.addDeserializers(new LazyKubernetesTypes());
+        }
+    });
 
     private final MoorageResource<Object, Object> resource;
     private final JsonNode document;
@@ -191,6 +199,33 @@ final class ResourceReader {
                 }
             }
             return new Quantity(quantity.group());
+        }
+    }
+
+    private static ObjectMapper newMapper() {
+        return new ObjectMapper()
+                .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                .addMixIn(Quantity.class, CheckedQuantity.class);
+    }
+
+    /**
+     * Inspects Kubernetes' own types only when a document has a value of them. Jackson would inspect all of a pod's 150 classes before it
+     * reads the first StorageCluster, which takes a third of a second.
+     */
+    private static final class LazyKubernetesTypes extends Deserializers.Base {
+        @Override
+        public @Nullable JsonDeserializer<?> findBeanDeserializer(
+                JavaType type, DeserializationConfig config, BeanDescription description) {
+            if (!type.getRawClass().getName().startsWith("io.fabric8.kubernetes.api.model.")
+                    || type.hasRawClass(Quantity.class)) {
+                return null;
+            }
+            return new JsonDeserializer<Object>() {
+                @Override
+                public Object deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+                    return PLAIN.readValue(parser, type);
+                }
+            };
         }
     }
 }

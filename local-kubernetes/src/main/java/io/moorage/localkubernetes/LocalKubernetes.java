@@ -1,9 +1,12 @@
 package io.moorage.localkubernetes;
 
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.localkubernetes.controllers.Bootstrap;
 import io.moorage.localkubernetes.controllers.ControlLoop;
 import io.moorage.localkubernetes.controllers.PodRunner;
 import io.moorage.localkubernetes.schema.ResourceCatalog;
+import io.moorage.localkubernetes.server.InProcessClient;
+import io.moorage.localkubernetes.server.KubernetesApi;
 import io.moorage.localkubernetes.server.KubernetesServer;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.localkubernetes.server.ResourceRegistry;
@@ -26,28 +29,28 @@ public final class LocalKubernetes implements AutoCloseable {
     private final FileChannel lock;
     private final ResourceStore store;
     private final ControlLoop controllers;
-    private final KubernetesServer server;
+    private final Path directory;
+    private final ResourceRegistry resources;
+    private final KubernetesApi api;
 
-    private LocalKubernetes(FileChannel lock, Path directory, Path home, int port, PodRunner.Factory pods)
-            throws IOException {
+    /** Null until {@link #listen}. */
+    private volatile KubernetesServer server;
+
+    private LocalKubernetes(FileChannel lock, Path directory, PodRunner.Factory pods) throws IOException {
         this.lock = lock;
+        this.directory = directory;
         InstantSource clock = InstantSource.system();
-        // Each of the two takes half a second in a new JVM.
         CompletableFuture<ResourceCatalog> catalog = CompletableFuture.supplyAsync(ResourceCatalog::load);
-        ServerIdentity identity = ServerIdentity.open(home);
-        store = ResourceStore.open(home.resolve("objects.log"));
-        ResourceRegistry resources = new ResourceRegistry(store, catalog.join(), clock);
+        store = ResourceStore.open(home(directory).resolve("objects.log"));
+        resources = new ResourceRegistry(store, catalog.join(), clock);
         new Bootstrap(resources).run();
         controllers = new ControlLoop(resources, directory.resolve("data"), pods, clock);
-        try {
-            server = KubernetesServer.start(resources, identity, port, clock);
-        } catch (IOException e) {
-            store.close();
-            throw e;
-        }
-        new Kubeconfig(server.url(), identity.certificateAuthority(), identity.token())
-                .write(directory.resolve(Kubeconfig.FILE));
+        api = new KubernetesApi(resources, clock);
         controllers.start();
+    }
+
+    private static Path home(Path directory) {
+        return directory.resolve("kubernetes");
     }
 
     /**
@@ -60,14 +63,27 @@ public final class LocalKubernetes implements AutoCloseable {
      *     damaged
      */
     public static LocalKubernetes start(Path directory, int port, PodRunner.Factory pods) throws IOException {
-        Path home = directory.resolve("kubernetes");
+        LocalKubernetes kubernetes = open(directory, pods);
+        try {
+            new Bootstrap(kubernetes.resources).installDefinitions();
+            kubernetes.listen(port);
+            return kubernetes;
+        } catch (IOException | RuntimeException e) {
+            kubernetes.close();
+            throw e;
+        }
+    }
+
+    /** Like {@link #start}, for clients in this process until {@link #listen}. Stores no CustomResourceDefinitions, which would slow each start. */
+    public static LocalKubernetes open(Path directory, PodRunner.Factory pods) throws IOException {
+        Path home = home(directory);
         PrivateFiles.createDirectory(home);
         FileChannel lock = tryLock(home.resolve("lock"))
                 .orElseThrow(() -> new IOException(
                         "another supervisor is running in " + directory + "; stop it with `moorage down`"));
         boolean started = false;
         try {
-            LocalKubernetes kubernetes = new LocalKubernetes(lock, directory, home, port, pods);
+            LocalKubernetes kubernetes = new LocalKubernetes(lock, directory, pods);
             started = true;
             return kubernetes;
         } finally {
@@ -99,18 +115,30 @@ public final class LocalKubernetes implements AutoCloseable {
         return server.url();
     }
 
-    /**
-     * URL of the API without TLS, on a free port, which also demands the token. An operator opens some twenty connections, whose
-     * handshakes would delay its start. Only for clients in this process: others could not tell whether this server still has the port.
-     */
-    public String inProcessUrl() {
-        return server.inProcessUrl();
+    /** Serves the API on a port of 127.0.0.1, and writes {@link Kubeconfig#FILE}. @param port 0 for any free port */
+    public void listen(int port) throws IOException {
+        ServerIdentity identity = ServerIdentity.open(home(directory));
+        server = KubernetesServer.start(api, identity, port);
+        new Kubeconfig(server.url(), identity.certificateAuthority(), identity.token())
+                .write(directory.resolve(Kubeconfig.FILE));
+    }
+
+    /** Returns a new client whose calls cross no socket. The caller closes it. */
+    public KubernetesClient newClient() {
+        return InProcessClient.of(api);
+    }
+
+    public ResourceRegistry resources() {
+        return resources;
     }
 
     /** Stops the API server and the controllers. The pods keep running. */
     @Override
     public void close() throws IOException {
-        server.close();
+        api.close();
+        if (server != null) {
+            server.close();
+        }
         controllers.close();
         store.close();
         lock.close();

@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.moorage.localkubernetes.controllers.Bootstrap;
 import io.moorage.localkubernetes.schema.ResourceCatalog;
+import io.moorage.localkubernetes.server.KubernetesApi;
 import io.moorage.localkubernetes.server.KubernetesServer;
 import io.moorage.localkubernetes.server.ResourceRegistry;
 import io.moorage.localkubernetes.server.ResourceStore;
@@ -18,6 +19,7 @@ import java.time.InstantSource;
 final class ApiServerFixture implements AutoCloseable {
     final ResourceStore store;
     final ResourceRegistry resources;
+    final KubernetesApi api;
     final KubernetesServer server;
     final KubernetesClient client;
 
@@ -25,8 +27,10 @@ final class ApiServerFixture implements AutoCloseable {
         store = ResourceStore.open(directory.resolve("objects.log"));
         resources = new ResourceRegistry(store, ResourceCatalog.load(), InstantSource.system());
         new Bootstrap(resources).run();
+        new Bootstrap(resources).installDefinitions();
         ServerIdentity identity = ServerIdentity.open(directory);
-        server = KubernetesServer.start(resources, identity, 0, InstantSource.system());
+        api = new KubernetesApi(resources, InstantSource.system());
+        server = KubernetesServer.start(api, identity, 0);
         Path kubeconfig = directory.resolve("kubeconfig");
         new Kubeconfig(server.url(), identity.certificateAuthority(), identity.token()).write(kubeconfig);
         client = client(kubeconfig);
@@ -42,6 +46,7 @@ final class ApiServerFixture implements AutoCloseable {
     @Override
     public void close() throws IOException {
         client.close();
+        api.close();
         server.close();
         store.close();
     }

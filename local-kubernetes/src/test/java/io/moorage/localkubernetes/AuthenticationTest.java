@@ -9,10 +9,6 @@ import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -88,27 +84,6 @@ class AuthenticationTest {
                     .hasSize(4)
                     .allSatisfy(file -> assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                             .isEqualTo("rw-------"));
-        }
-    }
-
-    @Test
-    void thePortWithoutTlsDemandsTheTokenToo() throws Exception {
-        try (ApiServerFixture kubernetes = new ApiServerFixture(directory)) {
-            assertThat(kubernetes.server.inProcessUrl()).startsWith("http://127.0.0.1:");
-            HttpRequest.Builder request =
-                    HttpRequest.newBuilder(URI.create(kubernetes.server.inProcessUrl() + "/api/v1/secrets"));
-            HttpClient http = HttpClient.newHttpClient();
-            assertThat(http.send(request.build(), HttpResponse.BodyHandlers.discarding())
-                            .statusCode())
-                    .isEqualTo(401);
-            request.header(
-                    "Authorization",
-                    "Bearer "
-                            + Kubeconfig.read(directory.resolve(Kubeconfig.FILE))
-                                    .token());
-            assertThat(http.send(request.build(), HttpResponse.BodyHandlers.discarding())
-                            .statusCode())
-                    .isEqualTo(200);
         }
     }
 }

@@ -18,6 +18,7 @@ import io.moorage.localkubernetes.controllers.PodRunner;
 import io.moorage.localkubernetes.server.RequestOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,8 +69,8 @@ class ControllersTest {
         }
 
         @Override
-        public boolean hasStartingPods() {
-            return false;
+        public Duration interval() {
+            return Duration.ofMillis(500);
         }
 
         @Override

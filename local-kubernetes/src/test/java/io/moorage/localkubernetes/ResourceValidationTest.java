@@ -29,8 +29,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class ResourceValidationTest {
     private static final Path TABLE = Path.of("../crds/src/test/resources/specs");
-    private static final RequestOptions.Write OPTIONS =
-            new RequestOptions.Write("test", false, RequestOptions.FieldValidation.STRICT, false);
+    private static final RequestOptions.Write OPTIONS = new RequestOptions.Write(
+            "test", false, RequestOptions.FieldValidation.STRICT, false, RequestOptions.Checks.ALL);
 
     @TempDir
     static Path directory;

@@ -11,6 +11,7 @@ import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.jobs.Job;
 import io.moorage.mover.jobs.Job.Next;
 import io.moorage.mover.jobs.JobKind;
+import io.moorage.protocol.InProcess;
 import io.moorage.protocol.Pace;
 import io.moorage.protocol.TimeScale;
 import io.moorage.protocol.v1.JobStatus;
@@ -38,7 +39,7 @@ final class FenceJob implements Job {
 
     private static final Logger LOG = LoggerFactory.getLogger(FenceJob.class);
     private static final String KEY = "mover/fence";
-    private static final Duration INTERVAL = TimeScale.pause(Duration.ofSeconds(2));
+    private static final Duration INTERVAL = TimeScale.pause(Duration.ofSeconds(10));
     private static final CallOptions OPTIONS = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(5));
 
     private final AssignedCluster cluster;
@@ -84,7 +85,8 @@ final class FenceJob implements Job {
             LOG.debug("Cannot check whether another mover has taken over: {}", e.getMessage());
             system = null;
         }
-        return Next.idle(INTERVAL);
+        // No other mover can reach a node in this process.
+        return Next.idle(cluster.client().admin().addresses().contains(InProcess.NODE) ? Duration.ofDays(1) : INTERVAL);
     }
 
     private Optional<VolumeStore> findSystemVolume() {

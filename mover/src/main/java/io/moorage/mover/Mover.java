@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerBuilder;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -16,6 +17,7 @@ import io.moorage.mover.assignment.StoreLocations;
 import io.moorage.mover.jobs.ByteBudget;
 import io.moorage.mover.jobs.JobRunner;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.InProcess;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.MoverServiceGrpc;
@@ -36,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A running mover: a {@link JobRunner}, and the gRPC service by which the operator hands it work. {@code MoverMain} runs it in a pod, and
- * the supervisor of a local cluster in its own process.
+ * the supervisor of a local cluster and {@code moorage serve} in their own process.
  */
 @NullMarked
 public final class Mover implements AutoCloseable {
@@ -50,7 +52,7 @@ public final class Mover implements AutoCloseable {
     private final Server server;
 
     private Mover(
-            InetSocketAddress address,
+            ServerBuilder<?> builder,
             @Nullable TlsIdentity identity,
             boolean allowsDirectories,
             MeterRegistry registry,
@@ -59,16 +61,12 @@ public final class Mover implements AutoCloseable {
         ByteBudget budget = new ByteBudget(System::nanoTime);
         runner = new JobRunner(budget, steps, System::nanoTime, clock, registry);
         calls = new MoverCalls(identity, new StoreLocations(allowsDirectories), runner, budget, registry, clock);
-        NettyServerBuilder builder = NettyServerBuilder.forAddress(address);
-        if (identity != null) {
-            builder.sslContext(serverContext(identity)).intercept(new OperatorOnly());
-        }
         server = builder.addService(calls)
                 .executor(callThreads)
                 .maxInboundMessageSize(MoverClient.MAX_MESSAGE_BYTES)
-                .maxConnectionAge(MAX_CONNECTION_SECONDS, TimeUnit.SECONDS)
-                .permitKeepAliveTime(5, TimeUnit.SECONDS)
-                .build();
+                .build()
+                .start();
+        runner.start();
     }
 
     /**
@@ -98,10 +96,18 @@ public final class Mover implements AutoCloseable {
                 identity != null || address.getAddress().isLoopbackAddress(),
                 "a mover without a certificate may only listen on a loopback address, not on %s",
                 address);
-        Mover mover = new Mover(address, identity, allowsDirectories, registry, clock);
-        mover.server.start();
-        mover.runner.start();
-        return mover;
+        NettyServerBuilder builder = NettyServerBuilder.forAddress(address)
+                .maxConnectionAge(MAX_CONNECTION_SECONDS, TimeUnit.SECONDS)
+                .permitKeepAliveTime(5, TimeUnit.SECONDS);
+        if (identity != null) {
+            builder.sslContext(serverContext(identity)).intercept(new OperatorOnly());
+        }
+        return new Mover(builder, identity, allowsDirectories, registry, clock);
+    }
+
+    /** Starts a mover at {@link InProcess#MOVER}. Its repositories and cold stores may be directories of this machine. */
+    public static Mover startInProcess(MeterRegistry registry) throws IOException {
+        return new Mover(InProcess.server(InProcess.MOVER), null, true, registry, InstantSource.system());
     }
 
     private static SslContext serverContext(TlsIdentity identity) throws SSLException {

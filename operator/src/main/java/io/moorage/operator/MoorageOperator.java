@@ -23,6 +23,7 @@ import io.moorage.operator.common.ClusterClients;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.IsolatedReconciler;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.OneProcess;
 import io.moorage.operator.common.RecreatedResources;
 import io.moorage.operator.common.RetriedErrors;
 import io.moorage.operator.identity.StoreCredentials;
@@ -35,13 +36,14 @@ import io.moorage.operator.volume.GrpcVolumeOperations;
 import io.moorage.operator.volume.SnapshotReconciler;
 import io.moorage.operator.volume.VolumeCatalogs;
 import io.moorage.operator.volume.VolumeReconciler;
+import io.moorage.protocol.InProcess;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The operator: all reconcilers and what they share. Embedded by {@link OperatorMain} and by {@code moorage up}. */
+/** The operator: all reconcilers and what they share. Embedded by {@link OperatorMain} and by {@code moorage up} and {@code moorage serve}. */
 public final class MoorageOperator implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MoorageOperator.class);
     /** API group of OpenShift's SecurityContextConstraints, which assign each namespace its own user ids. */
@@ -68,6 +70,16 @@ public final class MoorageOperator implements AutoCloseable {
      */
     public MoorageOperator(
             KubernetesClient kubernetes, OperatorConfig config, MeterRegistry registry, boolean applyStatus) {
+        this(kubernetes, config, registry, applyStatus, Optional.empty());
+    }
+
+    /** @param oneProcess present in {@code moorage serve} */
+    public MoorageOperator(
+            KubernetesClient kubernetes,
+            OperatorConfig config,
+            MeterRegistry registry,
+            boolean applyStatus,
+            Optional<OneProcess> oneProcess) {
         operator = new Operator(overrider -> {
             overrider
                     .withKubernetesClient(kubernetes)
@@ -85,25 +97,32 @@ public final class MoorageOperator implements AutoCloseable {
                                     .build()));
         });
         events = new EventRecorder(kubernetes, clock);
-        certificates = new ClusterCertificates(events, registry, clock);
-        clients = new ClusterClients(cluster -> certificates.identity(cluster, kubernetes));
+        certificates = new ClusterCertificates(events, registry, clock, oneProcess);
+        clients = oneProcess.isPresent()
+                ? ClusterClients.inProcess()
+                : new ClusterClients(cluster -> certificates.identity(cluster, kubernetes));
         StoreCredentials credentials =
                 new StoreCredentials(kubernetes, config.namespace().isEmpty(), config.identityGrants());
         movers = new Movers(
                 kubernetes,
                 new MoverAccess(kubernetes, clients, credentials),
-                (cluster, address) -> new MoverClient(address, certificates.identity(cluster, kubernetes)));
+                (cluster, address) -> oneProcess.isPresent()
+                        ? new MoverClient(InProcess.MOVER, null)
+                        : new MoverClient(address, certificates.identity(cluster, kubernetes)));
         catalogs = new VolumeCatalogs(cluster -> new GrpcVolumeOperations(clients.get(cluster, kubernetes)), clock);
-        Platform platform = new Platform(
-                config.namespace(),
-                kubernetes.hasApiGroup(ClusterResources.SERVICE_MONITOR_API.split("/")[0], true)
-                        ? Optional.of(config.serviceMonitorLabels())
-                        : Optional.empty(),
-                kubernetes.hasApiGroup(OPENSHIFT_SECURITY, true),
-                config.ownImage());
+        Platform platform = oneProcess.isPresent()
+                ? new Platform(Optional.empty(), Optional.empty(), false)
+                : new Platform(
+                        config.namespace(),
+                        kubernetes.hasApiGroup(
+                                        ClusterResources.SERVICE_MONITOR_API.split("/")[0], true)
+                                ? Optional.of(config.serviceMonitorLabels())
+                                : Optional.empty(),
+                        kubernetes.hasApiGroup(OPENSHIFT_SECURITY, true),
+                        config.ownImage());
         register(
                 new StorageClusterReconciler(
-                        new StorageClusterReconciler.OperatorEnvironment(config.image(), platform),
+                        new StorageClusterReconciler.OperatorEnvironment(config.image(), platform, oneProcess),
                         kubernetes,
                         clients,
                         certificates,

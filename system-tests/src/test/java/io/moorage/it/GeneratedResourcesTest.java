@@ -147,8 +147,8 @@ class GeneratedResourcesTest {
         public void reconcile() {}
 
         @Override
-        public boolean hasStartingPods() {
-            return false;
+        public Duration interval() {
+            return Duration.ofMillis(500);
         }
 
         @Override

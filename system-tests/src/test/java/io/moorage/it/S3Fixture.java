@@ -33,6 +33,7 @@ import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
@@ -49,6 +50,9 @@ public final class S3Fixture implements BeforeAllCallback {
     /** Length of a "day" of lifecycle rules, in seconds. */
     private static final int LIFECYCLE_DAY_SECONDS = 1;
 
+    /** Whether the tests run against {@code moorage serve}. Only those can that need no more than its ports and users. */
+    private static final boolean USES_SERVE = Boolean.getBoolean("moorage.test.serve");
+
     private static Running running;
 
     private record Running(
@@ -62,13 +66,18 @@ public final class S3Fixture implements BeforeAllCallback {
             TestUsers users,
             AccessKey alice,
             AccessKey bob,
-            AccessKey reader)
+            AccessKey reader,
+            ServeProcess process)
             implements AutoCloseable {
         @Override
         public void close() throws IOException {
-            lifecycle.close();
-            server.close();
-            cluster.close();
+            if (process != null) {
+                process.close();
+            } else {
+                lifecycle.close();
+                server.close();
+                cluster.close();
+            }
             try (Stream<Path> files = Files.walk(directory)) {
                 files.sorted(Comparator.reverseOrder())
                         .forEach(file -> file.toFile().delete());
@@ -81,9 +90,59 @@ public final class S3Fixture implements BeforeAllCallback {
         // With several forks, each class is a run of its own. The session spans all runs of a fork.
         context.getStore(ExtensionContext.StoreScope.LAUNCHER_SESSION, ExtensionContext.Namespace.GLOBAL)
                 .getOrComputeIfAbsent(S3Fixture.class, ignored -> {
-                    running = start();
+                    running = USES_SERVE ? startServe() : start();
                     return running;
                 });
+    }
+
+    private static Running startServe() {
+        try {
+            Path directory = Files.createTempDirectory("moorage-s3");
+            TestUsers users = new TestUsers();
+            List<AccessKey> keys = new ArrayList<>();
+            StringBuilder resources = new StringBuilder(
+                    """
+                    {apiVersion: v1, kind: Secret, metadata: {name: local-s3-encryption}, stringData: {keys: "%s"}}
+                    """.formatted(Files.readString(Path.of(keys(directory))).strip()));
+            Map<String, String> grants =
+                    Map.of("alice", "{volume: '*', access: Admin}", "reader", "{volume: '*', access: ReadOnly}");
+            for (String name : List.of("alice", "bob", "reader")) {
+                AccessKey key = users.create(name, ClusterRole.NONE, List.of());
+                keys.add(key);
+                resources.append(
+                        """
+                        ---
+                        {apiVersion: v1, kind: Secret, metadata: {name: NAME-key}, stringData: {accessKeyId: %s, secretAccessKey: %s}}
+                        ---
+                        apiVersion: moorage.io/v1beta1
+                        kind: StorageUser
+                        metadata: {name: NAME}
+                        spec: {clusterRef: {name: local}, importKeyFrom: {name: NAME-key}, grants: [%s]}
+                        """.replace("NAME", name).formatted(key.id(), key.secret(), grants.getOrDefault(name, "")));
+            }
+            ServeProcess process = new ServeProcess(directory).withKey(TestUsers.ADMIN.id(), TestUsers.ADMIN.secret());
+            process.environment.put("MOORAGE_WEBHOOKS_ALLOW", "127.0.0.1");
+            process.environment.put("MOORAGE_LIMITS_IDLE_SECONDS", "10");
+            process.start(
+                    "--resources",
+                    Files.writeString(directory.resolve("resources.yaml"), resources)
+                            .toString());
+            return new Running(
+                    directory,
+                    null,
+                    null,
+                    null,
+                    process.port,
+                    process.s3Port,
+                    null,
+                    users,
+                    keys.get(0),
+                    keys.get(1),
+                    keys.get(2),
+                    process);
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     private static Running start() {
@@ -150,7 +209,8 @@ public final class S3Fixture implements BeforeAllCallback {
                     users.create(
                             "reader",
                             ClusterRole.NONE,
-                            List.of(new AccessGrant("*", "", AccessGrant.Access.READ_ONLY))));
+                            List.of(new AccessGrant("*", "", AccessGrant.Access.READ_ONLY))),
+                    null);
         } catch (Exception e) {
             throw new IllegalStateException(e);
         }

@@ -226,6 +226,35 @@ public record ApiConfig(
                         tls.directory() == null ? null : Path.of(tls.directory(), ClusterKeys.DEFAULT_FILE)));
     }
 
+    /** Returns this configuration with REST and S3 on another address. Unlike {@link #load}, it allows plain HTTP for other machines. */
+    public ApiConfig listeningOn(String host) {
+        return new ApiConfig(
+                new Server(
+                        host, server.port(), server.shutdownSeconds(), server.tlsDirectory(), server.trustedProxies()),
+                administration,
+                metrics,
+                health,
+                tls,
+                kubernetes,
+                limits,
+                log,
+                audit,
+                new S3(
+                        host,
+                        s3.port(),
+                        s3.region(),
+                        s3.domains(),
+                        s3.daySeconds(),
+                        s3.encryptionKeysFile(),
+                        s3.signatureV2(),
+                        s3.strictBuckets(),
+                        s3.blockPublicAccess()),
+                sessions,
+                webhooks,
+                keys,
+                cache);
+    }
+
     /** Reads the configuration of a server in another process, whose cache need not fit into this heap. */
     public static ApiConfig loadOfOtherProcess(Path file) throws ConfigException {
         return load(file, Map.of(), Long.MAX_VALUE);

@@ -34,6 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +55,7 @@ public final class WebhookDelivery implements AutoCloseable {
     private static final String ELECTION = "feeds/delivery";
     private static final Duration TTL = Duration.ofSeconds(15);
     private static final long POLL_MS = 2000;
+    private static final int MAX_SKIPPED_POLLS = 30;
     private static final long IDLE_MS = 300;
     private static final long MAX_BACKOFF_MS = TimeUnit.MINUTES.toMillis(5);
     private static final int BATCH = 100;
@@ -70,6 +72,13 @@ public final class WebhookDelivery implements AutoCloseable {
     private final Users users;
     private final Policies policies;
     private final WebhookSender sender;
+    private volatile LongSupplier requests = () -> 0;
+
+    /** The number of requests before the last poll, if that found no webhook; otherwise -1. Only polls use this and the next. */
+    private long requestsWithoutWebhooks = -1;
+
+    private int skippedPolls;
+
     private final ScheduledThreadPoolExecutor executor;
     private final Set<String> running = ConcurrentHashMap.newKeySet();
     private volatile Lock.Held elected;
@@ -94,13 +103,27 @@ public final class WebhookDelivery implements AutoCloseable {
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
-    public void start() {
+    /** @param answered counts the requests that this server has answered */
+    public void start(LongSupplier answered) {
+        requests = answered;
         executor.scheduleWithFixedDelay(this::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Whether a poll can be left out. A server that has created a webhook finds it, and the others find it later. */
+    private boolean isQuiet() {
+        return requests.getAsLong() == requestsWithoutWebhooks && skippedPolls++ < MAX_SKIPPED_POLLS;
     }
 
     private void poll() {
         try {
+            if (isQuiet()) {
+                return;
+            }
+            long requestsBefore = requests.getAsLong();
             List<String> found = webhooks.names("");
+            // A request that creates a webhook is counted when it ends.
+            requestsWithoutWebhooks = found.isEmpty() ? requestsBefore : -1;
+            skippedPolls = 0;
             if (found.isEmpty()) {
                 resign();
                 return;

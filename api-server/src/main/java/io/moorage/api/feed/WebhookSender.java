@@ -1,5 +1,6 @@
 package io.moorage.api.feed;
 
+import com.google.common.base.Suppliers;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.kv.ChangeJson;
 import io.moorage.protocol.DaemonThreads;
@@ -21,6 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import javax.crypto.Mac;
 import org.apache.hc.client5.http.DnsResolver;
 import org.apache.hc.client5.http.classic.methods.HttpPost;
@@ -45,15 +47,24 @@ final class WebhookSender implements AutoCloseable {
 
     private static final int CONNECTIONS = 16;
 
-    private final CloseableHttpClient http;
+    /** Made at its first use: setting up TLS would delay the start of every server. */
+    private final Supplier<CloseableHttpClient> http;
+
+    private volatile boolean wasUsed;
+
     /** Aborts requests after twice the timeout, because a receiver that sends single bytes never lets the socket time out. */
     private final ScheduledExecutorService deadlines =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("webhook-deadlines"));
 
     WebhookSender(ReceiverAddresses addresses) {
+        this.http = Suppliers.memoize(() -> newClient(addresses));
+    }
+
+    private CloseableHttpClient newClient(ReceiverAddresses addresses) {
+        wasUsed = true;
         Timeout connect = Timeout.ofSeconds(5);
         Timeout silence = Timeout.of(TIMEOUT);
-        this.http = HttpClients.custom()
+        return HttpClients.custom()
                 .setConnectionManager(PoolingHttpClientConnectionManagerBuilder.create()
                         .setDnsResolver(new DnsResolver() {
                             @Override
@@ -121,7 +132,7 @@ final class WebhookSender implements AutoCloseable {
             ScheduledFuture<?> deadline =
                     deadlines.schedule(request::abort, 2 * TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             // Leaves the body unread: only the status counts.
-            try (ClassicHttpResponse response = http.executeOpen(null, request, null)) {
+            try (ClassicHttpResponse response = http.get().executeOpen(null, request, null)) {
                 int status = response.getCode();
                 return status >= 200 && status < 300 ? "" : "the receiver answered with status " + status;
             } finally {
@@ -151,6 +162,8 @@ final class WebhookSender implements AutoCloseable {
     @Override
     public void close() {
         deadlines.shutdownNow();
-        http.close(CloseMode.IMMEDIATE);
+        if (wasUsed) {
+            http.get().close(CloseMode.IMMEDIATE);
+        }
     }
 }

@@ -40,6 +40,7 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.SslConnectionFactory;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.VirtualThreads;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
@@ -155,7 +156,12 @@ public final class Listener {
         // Leaves out the search for handlers before and after a route: RequestPipeline does that work.
         javalin.requestLifeCycle(DefaultTasks.INSTANCE.getHTTP(), DefaultTasks.INSTANCE.getERROR());
         if (VIRTUAL_THREADS) {
-            javalin.concurrency.useVirtualThreads = true;
+            // Selectors get platform threads: a virtual one would be woken through the JDK's poller, which costs each
+            // request a hop.
+            QueuedThreadPool selectors = new QueuedThreadPool(SPARE_THREADS, 2);
+            selectors.setReservedThreads(0);
+            selectors.setVirtualThreadsExecutor(VirtualThreads.getDefaultVirtualThreadsExecutor());
+            javalin.jetty.threadPool = selectors;
         } else {
             // Every slot of REST and S3 needs a thread. Otherwise one client's slow requests take all threads, and the
             // others queue.

@@ -12,6 +12,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.crds.StorageNodes;
 import io.moorage.crds.Volume;
+import io.moorage.protocol.InProcess;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -126,9 +127,12 @@ final class ClusterWatch implements AutoCloseable {
         // Pods are needed only for addresses other than their DNS names, so a missing permission to see them is no
         // error.
         pods.addEventHandler(handler(true)).exceptionHandler((started, e) -> failed("pods", e, !forbidden(e)));
-        volumes.start();
-        clusters.start();
-        pods.start();
+        // No event reports that the first list was empty.
+        volumes.start().thenRun(this::signal);
+        clusters.start().thenRun(this::signal);
+        if (!kubernetes.isOneProcess()) {
+            pods.start();
+        }
         if (!await(() -> volumes.hasSynced() && clusters.hasSynced(), wait)) {
             LOG.warn(
                     "the Kubernetes API has not answered within {} s ({}); until it does, this server queries the storage"
@@ -213,6 +217,9 @@ final class ClusterWatch implements AutoCloseable {
      * cluster DNS.
      */
     Map<String, String> nodesByAddress(StorageCluster known) {
+        if (kubernetes.isOneProcess()) {
+            return firstNodesByAddress(kubernetes);
+        }
         Map<String, String> addresses = new LinkedHashMap<>();
         for (String node : nodes(known)) {
             addresses.put(annotatedAddress(node).orElseGet(() -> address(cluster, namespace, node)), node);
@@ -225,6 +232,9 @@ final class ClusterWatch implements AutoCloseable {
      * name.
      */
     static Map<String, String> firstNodesByAddress(KubernetesConnection kubernetes) {
+        if (kubernetes.isOneProcess()) {
+            return Map.of(InProcess.NODE, StorageNodes.node(kubernetes.cluster(), 0));
+        }
         Map<String, String> addresses = new LinkedHashMap<>();
         for (int ordinal = 0; ordinal < FIRST_NODES; ordinal++) {
             String node = StorageNodes.node(kubernetes.cluster(), ordinal);
@@ -279,7 +289,7 @@ final class ClusterWatch implements AutoCloseable {
                 if (left <= 0) {
                     return false;
                 }
-                // Polls as well, because no event reports that the first list was empty.
+                // Polls as well, because no event reports that a watch has reconnected.
                 changed.awaitNanos(Math.min(left, TimeUnit.MILLISECONDS.toNanos(250)));
             }
             return true;

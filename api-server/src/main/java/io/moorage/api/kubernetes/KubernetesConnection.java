@@ -14,13 +14,19 @@ import java.util.List;
  * A connection to the Kubernetes API, and the StorageCluster that this server belongs to.
  *
  * @param client has short timeouts and few retries, because HTTP requests wait for it
+ * @param isOneProcess whether the cluster is that of {@code moorage serve}: it has no pods, and its node is in this process
  */
-public record KubernetesConnection(KubernetesClient client, String namespace, String cluster) {
+public record KubernetesConnection(KubernetesClient client, String namespace, String cluster, boolean isOneProcess) {
     private static final int REQUEST_TIMEOUT_MS = 3000;
     private static final int CONNECTION_TIMEOUT_MS = 2000;
     private static final int RETRIES = 1;
     /** Back-off of watches: it doubles five times, so they resume at most 8 s after the Kubernetes API, instead of 32 s. */
     private static final int WATCH_RECONNECT_MS = 250;
+
+    /** For a cluster of pods. */
+    public KubernetesConnection(KubernetesClient client, String namespace, String cluster) {
+        this(client, namespace, cluster, false);
+    }
 
     /** A resource of the namespace, whether it exists or not. */
     <T extends HasMetadata> Resource<T> resource(Class<T> type, String name) {

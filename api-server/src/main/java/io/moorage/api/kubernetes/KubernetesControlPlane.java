@@ -198,7 +198,10 @@ public final class KubernetesControlPlane implements ControlPlane {
     /** Gives access to the resources. With a kubeconfig file or a URL, this server does not depend on the Role that the operator creates. */
     public ResourceAccess resources(ApiConfig.Kubernetes config) {
         return new KubernetesResources(
-                kubernetes, watch, new KubernetesErrors(), config.kubeconfig() == null && config.server() == null);
+                kubernetes,
+                watch,
+                new KubernetesErrors(),
+                config.kubeconfig() == null && config.server() == null && !kubernetes.isOneProcess());
     }
 
     /** Reads and writes the specs of Volume resources. */

@@ -41,7 +41,7 @@ final class IndexMemory implements AutoCloseable {
     }
 
     private ByteBuffer map(int size) throws IOException {
-        Path path = Files.createTempFile("moorage-index", null);
+        Path path = Files.createTempFile(Path.of(System.getProperty("java.io.tmpdir")), "moorage-index", null);
         try {
             file = new RandomAccessFile(path.toFile(), "rw");
         } finally {

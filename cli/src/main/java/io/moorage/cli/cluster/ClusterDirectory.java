@@ -29,6 +29,7 @@ import java.util.Set;
  * config/        configuration files and Secrets of the pods
  * run/           pid files, marker files, and logs unless they have another directory
  * data/          volumes of the pods: what storage nodes store
+ * tmp/           unpacked libraries and the disk cache of `moorage serve`
  * </pre>
  *
  * <p>Only the owner can enter the directory.
@@ -51,7 +52,8 @@ public final class ClusterDirectory {
             "config",
             "run",
             "data",
-            "kubernetes");
+            "kubernetes",
+            "tmp");
 
     private ClusterDirectory() {}
 
@@ -68,8 +70,15 @@ public final class ClusterDirectory {
         if (!Files.exists(directory) || ClusterFile.read(directory).isPresent()) {
             return;
         }
+        if (Files.exists(directory.resolve(".minio.sys"))) {
+            throw Failure.of(
+                    ExitCode.CONFLICT,
+                    directory
+                            + " holds the data of MinIO, which Moorage cannot read, and leaves untouched. Name an empty directory,"
+                            + " run both servers, and copy the buckets with `rclone sync` or `mc mirror`");
+        }
         try (var entries = Files.list(directory)) {
-            Optional<Path> foreign = entries.filter(entry -> !Set.of(LOCK, BACKUP_KEY)
+            Optional<Path> foreign = entries.filter(entry -> !Set.of(LOCK, BACKUP_KEY, ClusterFile.NAME + ".new")
                             .contains(entry.getFileName().toString()))
                     .filter(entry -> !SystemFiles.isSystemFile(entry))
                     .findFirst();
@@ -93,8 +102,9 @@ public final class ClusterDirectory {
         return LocalKubernetes.tryLock(directory.resolve(LOCK))
                 .orElseThrow(() -> Failure.of(
                         ExitCode.CONFLICT,
-                        "another command is starting or stopping something in " + directory
-                                + "; try again when it is done"));
+                        "`moorage serve` is running in " + directory
+                                + ", or another command is starting or stopping something there;"
+                                + " stop it or wait for it, or name another directory"));
     }
 
     /** File with the access key of the user admin. */

@@ -7,6 +7,7 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.JsonText;
 import io.moorage.cli.process.PortPlan;
 import io.moorage.localkubernetes.server.PrivateFiles;
+import io.moorage.protocol.BuildVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,8 @@ import java.util.Optional;
  *     that they can read it, like the following ones
  * @param allAddresses whether REST and S3 listen on all addresses of this machine, and not only on 127.0.0.1
  * @param logs directory of the logs; null = run/ in the cluster's directory
+ * @param serveHost address at which commands reach {@code moorage serve}; null for a cluster of {@code moorage up}
+ * @param serveCertificate file with the certificate that its user gave it; null for one of the cluster's CA
  */
 public record ClusterFile(
         int formatVersion,
@@ -38,7 +41,9 @@ public record ClusterFile(
         int heapMiB,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean tls,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean allAddresses,
-        @JsonInclude(JsonInclude.Include.NON_NULL) String logs) {
+        @JsonInclude(JsonInclude.Include.NON_NULL) String logs,
+        @JsonInclude(JsonInclude.Include.NON_NULL) String serveHost,
+        @JsonInclude(JsonInclude.Include.NON_NULL) String serveCertificate) {
     /** Format 1 had no Kubernetes; storage nodes kept the list of volumes. */
     public static final int FORMAT_VERSION = 2;
 
@@ -47,7 +52,14 @@ public record ClusterFile(
     private static final String PROGRAM = "moorage";
 
     static ClusterFile create(String madeBy, int nodes, int apiPort, int portBase, int heapMiB) {
-        return new ClusterFile(FORMAT_VERSION, PROGRAM, madeBy, nodes, apiPort, portBase, heapMiB, false, false, null);
+        return new ClusterFile(
+                FORMAT_VERSION, PROGRAM, madeBy, nodes, apiPort, portBase, heapMiB, false, false, null, null, null);
+    }
+
+    /** @param certificate null for one of the cluster's CA */
+    public static ClusterFile ofServe(String host, int apiPort, boolean tls, String certificate) {
+        return new ClusterFile(
+                FORMAT_VERSION, PROGRAM, BuildVersion.CURRENT, 1, apiPort, 0, 0, tls, false, null, host, certificate);
     }
 
     /**
@@ -94,14 +106,16 @@ public record ClusterFile(
                 json.path("heapMiB").intValue(),
                 json.path("tls").booleanValue(),
                 json.path("allAddresses").booleanValue(),
-                json.path("logs").textValue()));
+                json.path("logs").textValue(),
+                json.path("serveHost").textValue(),
+                json.path("serveCertificate").textValue()));
     }
 
     private static boolean isValid(String field, JsonNode value) {
         return switch (field) {
             case "formatVersion", "nodes", "apiPort", "portBase", "heapMiB" -> value.isInt();
             case "tls", "allAddresses" -> value.isBoolean();
-            case "program", "madeBy", "logs" -> value.isTextual() || value.isNull();
+            case "program", "madeBy", "logs", "serveHost", "serveCertificate" -> value.isTextual() || value.isNull();
             default -> false;
         };
     }
@@ -114,14 +128,27 @@ public record ClusterFile(
     }
 
     void write(Path directory) throws IOException {
-        PrivateFiles.replace(
-                directory.resolve(NAME),
-                JsonText.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(this) + "\n");
+        if (!read(directory).equals(Optional.of(this))) {
+            PrivateFiles.replace(
+                    directory.resolve(NAME),
+                    JsonText.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(this) + "\n");
+        }
     }
 
     ClusterFile with(int newHeapMiB, boolean newTls, boolean newAllAddresses, String newLogs) {
         return new ClusterFile(
-                formatVersion, program, madeBy, nodes, apiPort, portBase, newHeapMiB, newTls, newAllAddresses, newLogs);
+                formatVersion,
+                program,
+                madeBy,
+                nodes,
+                apiPort,
+                portBase,
+                newHeapMiB,
+                newTls,
+                newAllAddresses,
+                newLogs,
+                serveHost,
+                serveCertificate);
     }
 
     /** The address that REST and S3 listen on. */

@@ -12,6 +12,8 @@ import io.moorage.cli.rest.Endpoint;
 import io.moorage.localkubernetes.Kubeconfig;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.protocol.BuildVersion;
+import io.moorage.protocol.InProcess;
+import io.moorage.protocol.config.UserText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +22,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -39,6 +43,7 @@ public final class LocalCluster {
     private static final int SUPERVISOR_HEAP_MIB = 256;
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration KILLED_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration KUBECONFIG_TIMEOUT = Duration.ofSeconds(15);
     private static final Duration PORTS_TIMEOUT = Duration.ofSeconds(5);
     private static final int LOG_LINES_IN_MESSAGES = 6;
 
@@ -55,7 +60,38 @@ public final class LocalCluster {
     }
 
     private ManagedProcess managed(String name) {
-        return new ManagedProcess(name, run, logs());
+        return new ManagedProcess(name, isOneProcess() ? "serve" : name, run, logs());
+    }
+
+    /** Whether the cluster is that of {@code moorage serve}. Then the supervisor, the node and the API server are one process. */
+    public boolean isOneProcess() {
+        return file.serveHost() != null;
+    }
+
+    /** @throws Failure if the cluster is that of {@code moorage serve} */
+    public void checkHasProcesses() {
+        if (isOneProcess()) {
+            throw Failure.of(
+                    ExitCode.CONFLICT,
+                    directory + " belongs to `moorage serve`, which is one process: start it with `moorage serve "
+                            + directory
+                            + "`, and stop it with Ctrl-C or `moorage down`; for a cluster of processes, name another directory with --data");
+        }
+    }
+
+    /** Records the settings of {@code moorage serve} in its directory, which the caller has locked, and this process as the running one. */
+    public static LocalCluster serve(Path directory, ClusterFile file) throws IOException {
+        file.write(directory);
+        LocalCluster cluster = new LocalCluster(directory, file);
+        // It names the port of the former process.
+        Files.deleteIfExists(cluster.kubeconfig());
+        cluster.supervisor().record(ProcessHandle.current().pid());
+        return cluster;
+    }
+
+    /** Returns the command that starts what is not running. @param moorage the command with the options that select this cluster */
+    public String startCommand(String moorage) {
+        return moorage + (isOneProcess() ? " serve" : " up");
     }
 
     /** Directory of the logs of all processes. */
@@ -101,7 +137,11 @@ public final class LocalCluster {
     }
 
     public String apiUrl() {
-        return url("127.0.0.1:" + file.apiPort());
+        return url(apiAddress());
+    }
+
+    private String apiAddress() {
+        return (isOneProcess() ? file.serveHost() : "127.0.0.1") + ":" + file.apiPort();
     }
 
     private String url(String address) {
@@ -120,13 +160,20 @@ public final class LocalCluster {
 
     private Endpoint endpoint(String url) throws IOException {
         Endpoint api = Endpoint.of(url).withRemedy("`moorage up` creates them");
-        if (file.tls() && Files.exists(directory.resolve(ClusterDirectory.CA))) {
-            api = api.trusting(Files.readString(directory.resolve(ClusterDirectory.CA)));
+        if (file.tls() && Files.exists(trusted())) {
+            api = api.trusting(UserText.value(UserText.readBytes(trusted())));
         }
         Path credentials = ClusterDirectory.credentials(directory);
         return Files.exists(credentials)
                 ? api.withKey(AccessKey.read(credentials), "`moorage up` writes the present ones to " + credentials)
                 : api;
+    }
+
+    /** File with the certificate by which clients recognize the API server. */
+    public Path trusted() {
+        return file.serveCertificate() == null
+                ? directory.resolve(ClusterDirectory.CA)
+                : Path.of(file.serveCertificate());
     }
 
     /** Configuration file for curl. */
@@ -141,6 +188,9 @@ public final class LocalCluster {
 
     /** The Kubernetes API. @throws Failure if no supervisor was ever started */
     Endpoint kubernetes() throws IOException {
+        if (isOneProcess()) {
+            awaitKubeconfig();
+        }
         if (!Files.exists(kubeconfig())) {
             throw Failure.of(ExitCode.UNAVAILABLE, "the supervisor has not written " + kubeconfig() + " yet");
         }
@@ -150,14 +200,29 @@ public final class LocalCluster {
                 .withToken(config.token(), "restart the cluster with `moorage down` and `moorage up`");
     }
 
+    /** {@code moorage serve} opens the port of Kubernetes a moment after its other ports. */
+    private void awaitKubeconfig() throws IOException {
+        long deadline = System.nanoTime() + KUBECONFIG_TIMEOUT.toNanos();
+        while (supervisor().isRunning() && !Files.exists(kubeconfig()) && System.nanoTime() < deadline) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+        }
+        if (!supervisor().isRunning()) {
+            throw Failure.of(ExitCode.UNAVAILABLE, "`moorage serve " + directory + "` is not running; start it");
+        }
+        if (!Files.exists(kubeconfig())) {
+            throw Failure.of(
+                    ExitCode.UNAVAILABLE,
+                    "this command needs the Kubernetes API of `moorage serve`, which has no port; start it without --kubernetes-port none");
+        }
+    }
+
     /** Writes the files with which commands, curl and S3 clients authenticate. @param ca of the StorageCluster, in PEM */
-    void writeCredentials(AccessKey key, String ca) throws IOException {
+    public void writeCredentials(AccessKey key, String ca) throws IOException {
         PrivateFiles.replace(directory.resolve(ClusterDirectory.CA), ca);
         key.write(ClusterDirectory.credentials(directory));
-        String user = "user = \"" + key.id() + ":" + key.secret() + "\"\n";
-        PrivateFiles.replace(
-                curlConfig(),
-                file.tls() ? user + "cacert = \"" + directory.resolve(ClusterDirectory.CA) + "\"\n" : user);
+        String user = "user = \"" + key.id() + ":"
+                + key.secret().replace("\\", "\\\\").replace("\"", "\\\"") + "\"\n";
+        PrivateFiles.replace(curlConfig(), file.tls() ? user + "cacert = \"" + trusted() + "\"\n" : user);
     }
 
     public ManagedProcess supervisor() {
@@ -194,6 +259,7 @@ public final class LocalCluster {
 
     private List<ManagedProcess> pods(Predicate<String> selected) throws IOException {
         return ManagedProcess.namesIn(run).stream()
+                .filter(name -> !isOneProcess())
                 .filter(name -> !name.equals(SUPERVISOR))
                 .filter(selected)
                 .sorted(Comparator.comparing(String::length).thenComparing(Comparator.naturalOrder()))
@@ -231,7 +297,7 @@ public final class LocalCluster {
      * @throws Failure if there is none of that name
      */
     public ManagedProcess process(String name) throws IOException {
-        String full = podName(name);
+        String full = isOneProcess() && name.equals("serve") ? SUPERVISOR : podName(name);
         List<String> known = new ArrayList<>();
         essentialProcesses().forEach(process -> known.add(process.name()));
         pods().forEach(process -> known.add(process.name()));
@@ -251,6 +317,9 @@ public final class LocalCluster {
 
     /** Returns host:port of a process's service; "" if it was never started. */
     public String address(ManagedProcess process) throws IOException {
+        if (isOneProcess()) {
+            return process.name().equals(FIRST_API_SERVER) ? apiAddress() : InProcess.HOST;
+        }
         if (process.name().equals(SUPERVISOR)) {
             return "127.0.0.1:" + file.ports().kubernetes();
         }

@@ -99,6 +99,7 @@ public final class LocalClusterClient {
             return kubernetes.of(cluster.kubernetes()).send(request.maxSilence(KUBERNETES_TIMEOUT));
         } catch (Failure e) {
             boolean hasEnded = e.exitCode() == ExitCode.UNAVAILABLE
+                    && !cluster.isOneProcess()
                     && !cluster.supervisor().isRunning();
             throw hasEnded ? e.withMessage(SupervisorCheck.describe("moorage --data " + cluster.directory())) : e;
         }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.NullMarked;
 public final class S3Domains {
 
     /** OpenSSL accepts no wildcard directly below a top-level domain, so HTTPS needs the second one. */
-    private static final List<String> LOCAL = List.of("localhost", "s3.localhost");
+    public static final List<String> LOCAL = List.of("localhost", "s3.localhost");
 
     private S3Domains() {}
 

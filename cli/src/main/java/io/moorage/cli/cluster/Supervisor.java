@@ -1,13 +1,9 @@
 package io.moorage.cli.cluster;
 
-import io.fabric8.kubernetes.client.Config;
-import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.moorage.cli.kubelet.Kubelet;
 import io.moorage.cli.process.PortPlan;
-import io.moorage.crds.Moorage;
-import io.moorage.localkubernetes.Kubeconfig;
 import io.moorage.localkubernetes.LocalKubernetes;
 import io.moorage.operator.MoorageOperator;
 import io.moorage.operator.OperatorConfig;
@@ -45,13 +41,6 @@ public final class Supervisor implements AutoCloseable {
     /** The operator's health and metrics are not served here. */
     private static final int UNUSED_PORT = 1;
 
-    /**
-     * The API server is in this process, so a late answer only means that the machine is busy. The client's default of 10 s is too
-     * short: if the process stalls beyond it, Fabric8 may fail an informer with a TimeoutException that it does not retry, and the
-     * operator does not start. Half of the time that informers have to start, so that one retry fits.
-     */
-    private static final int KUBERNETES_TIMEOUT_MS = 60_000;
-
     private final LocalKubernetes kubernetes;
     private final KubernetesClient client;
     private final MoorageOperator operator;
@@ -61,30 +50,23 @@ public final class Supervisor implements AutoCloseable {
         kubernetes =
                 LocalKubernetes.start(directory, ports.kubernetes(), Kubelet.factory(directory, logs, ports, settings));
         LOG.info("Kubernetes API is served at {}", kubernetes.url());
-        Path kubeconfig = directory.resolve(Kubeconfig.FILE);
-        Config config = new ConfigBuilder(Config.fromKubeconfig(kubeconfig.toFile()))
-                .withMasterUrl(kubernetes.inProcessUrl())
-                .withHttp2Disable(true)
-                .withOnlyHttpWatches(true)
-                .withConnectionTimeout(KUBERNETES_TIMEOUT_MS)
-                .withRequestTimeout(KUBERNETES_TIMEOUT_MS)
-                .build();
-        client = Moorage.clientBuilder().withConfig(config).build();
-        operator = new MoorageOperator(
-                client,
-                new OperatorConfig(
-                        Set.of(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        "moorage:" + BuildVersion.CURRENT,
-                        Map.of(),
-                        false,
-                        UNUSED_PORT,
-                        UNUSED_PORT),
-                new SimpleMeterRegistry(),
-                true);
+        client = kubernetes.newClient();
+        operator = new MoorageOperator(client, operatorConfig(), new SimpleMeterRegistry(), true);
         operator.start();
         LOG.info("Operator started");
+    }
+
+    /** The configuration of an operator outside of Kubernetes. */
+    public static OperatorConfig operatorConfig() {
+        return new OperatorConfig(
+                Set.of(),
+                Optional.empty(),
+                Optional.empty(),
+                "moorage:" + BuildVersion.CURRENT,
+                Map.of(),
+                false,
+                UNUSED_PORT,
+                UNUSED_PORT);
     }
 
     /**

@@ -207,7 +207,9 @@ record ClusterReport(
         // The first one has been asked for the health of the cluster already.
         List<ProcessReport> servers =
                 new ArrayList<>(List.of(process(cluster, cluster.apiServer(), MissingNode.getInstance())));
-        int count = cluster.supervisor().isRunning() ? new LocalClusterClient(cluster).apiServers() : 1;
+        int count = !cluster.isOneProcess() && cluster.supervisor().isRunning()
+                ? new LocalClusterClient(cluster).apiServers()
+                : 1;
         for (int ordinal = 1; ordinal < count; ordinal++) {
             ManagedProcess server = cluster.apiServer(ordinal);
             String state = server.isRunning() && isReady(cluster.api(server)) ? "running" : "starting";

@@ -32,9 +32,12 @@ public final class DownCommand extends CliCommand {
     protected ExitCode run() throws IOException {
         String checked = NodeCommands.signal(signal, List.of("TERM", "KILL"));
         LocalCluster cluster = session.cluster();
-        boolean wasRunning;
+        boolean wasRunning = cluster.isAnythingRunning();
+        if (cluster.isOneProcess()) {
+            // It has the lock while it runs.
+            cluster.stop(checked, session::warn);
+        }
         try (Closeable lock = ClusterDirectory.lock(cluster.directory())) {
-            wasRunning = cluster.isAnythingRunning();
             cluster.stop(checked, session::warn);
             if (deleteData) {
                 ClusterDirectory.delete(cluster.directory());

@@ -25,7 +25,9 @@ public final class LogsCommand extends CliCommand {
     private static final int CHUNK_BYTES = 64 * 1024;
     private static final long POLL_INTERVAL_MS = 250;
 
-    @Parameters(paramLabel = "NODE", description = "a storage node such as node-0, api, mover, or supervisor")
+    @Parameters(
+            paramLabel = "NODE",
+            description = "a storage node such as node-0, api, mover, or supervisor; for `moorage serve`: serve")
     private String name;
 
     @Option(

@@ -4,6 +4,7 @@ import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.RemotePath;
+import io.moorage.cli.process.JavaCommand;
 import io.moorage.cli.rest.Endpoint;
 import io.moorage.mount.DaemonLauncher;
 import io.moorage.mount.MountHolder;
@@ -197,8 +198,10 @@ public final class MountCommand extends CliCommand {
     private void hold(MountSettings settings, Path state, Optional<MetricsFile> metrics)
             throws MountException, InterruptedException, IOException {
         // Only the ciphers of TLS repay the optimizing compiler; see docs/decisions/0011.
-        List<String> jvmOptions =
-                settings.access().url().startsWith("https:") ? List.of() : List.of("-XX:TieredStopAtLevel=1");
+        List<String> jvmOptions = JavaCommand.forSmallRequests();
+        if (!settings.access().url().startsWith("https:")) {
+            jvmOptions.add("-XX:TieredStopAtLevel=1");
+        }
         try (MountHolder holder = MountHolder.open(state, new Events(new DaemonLauncher(state, jvmOptions), state))) {
             Thread onSignal = new Thread(() -> {
                 metrics.ifPresent(MetricsFile::delete);

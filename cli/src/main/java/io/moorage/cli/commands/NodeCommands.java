@@ -70,6 +70,7 @@ public final class NodeCommands extends CliCommand.Group {
         protected ExitCode run() throws IOException {
             String normalized = signal(signal, List.of("TERM", "INT", "KILL"));
             LocalCluster cluster = session.cluster();
+            cluster.checkHasProcesses();
             ManagedProcess process = cluster.process(name);
             boolean wasRunning;
             try (Closeable lock = ClusterDirectory.lock(cluster.directory())) {
@@ -105,6 +106,7 @@ public final class NodeCommands extends CliCommand.Group {
         @Override
         protected ExitCode run() throws IOException {
             LocalCluster cluster = session.cluster();
+            cluster.checkHasProcesses();
             ManagedProcess process = cluster.process(name);
             boolean isPod = !process.name().equals(LocalCluster.SUPERVISOR);
             boolean wasRunning = process.isRunning();

@@ -11,6 +11,7 @@ import io.moorage.backup.repository.StoredBackup;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.Units;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.commands.RestorePlan.PlannedResource;
@@ -99,6 +100,17 @@ public final class RestoreCommand extends CliCommand {
                             + " With --in-place, omit CLUSTER")
     private String manifestsFor;
 
+    @Option(
+            names = "--keep-keys",
+            description = "with --manifests: the users keep the access keys that they have in the local cluster now")
+    private boolean keepKeys;
+
+    @Option(
+            names = "--replicas",
+            paramLabel = "N",
+            description = "copies of each restored volume: 1, 3, 5 or 7 (default: as many as it had)")
+    private Integer replicas;
+
     @Override
     protected ExitCode run() throws IOException {
         checkOptions();
@@ -117,9 +129,12 @@ public final class RestoreCommand extends CliCommand {
         plan.others(resumeSchedules).stream()
                 .filter(other -> isEverything || other.kind().equals("Secret"))
                 .forEach(resources::add);
+        if (replicas != null) {
+            plan.volumes().forEach(each -> each.resource().withObject("/spec").put("replicas", replicas));
+        }
         List<String> problems = new ArrayList<>(plan.losses());
         if (manifestsFor != null) {
-            printManifests(resources);
+            printManifests(keepKeys ? KeptKeys.addTo(resources, new LocalClusterClient(session.cluster())) : resources);
         } else {
             Destination destination = await(connection);
             LocalClusterClient cluster = destination.cluster;
@@ -162,6 +177,16 @@ public final class RestoreCommand extends CliCommand {
         }
         if ("".equals(manifestsFor) && !inPlace) {
             throw Failure.usage("--manifests needs the name of the StorageCluster to restore into");
+        }
+        if (keepKeys && (manifestsFor == null || volume != null || !prefix.isEmpty())) {
+            throw Failure.usage("--keep-keys is for moving everything into another cluster; add --manifests CLUSTER,"
+                    + " and omit --volume and --prefix");
+        }
+        if (replicas != null && inPlace) {
+            throw Failure.usage("--in-place does not change the volume's copies; omit --replicas");
+        }
+        if (replicas != null && !List.of(1, 3, 5, 7).contains(replicas)) {
+            throw Failure.usage("--replicas is " + replicas + "; it must be 1, 3, 5 or 7");
         }
         if (manifestsFor != null && session.json()) {
             throw Failure.usage("--manifests prints YAML; omit --json");
@@ -267,6 +292,10 @@ public final class RestoreCommand extends CliCommand {
     /** Checks that the names of the volumes are free, and lowers their replicas to what the cluster can hold. */
     private void fitVolumes(List<PlannedResource> volumes, Destination destination) throws IOException {
         int nodes = destination.nodes;
+        if (replicas != null && replicas > nodes) {
+            throw Failure.usage("--replicas is " + replicas + ", but the cluster has "
+                    + Units.count(nodes, "storage node", "storage nodes") + "; ask for fewer, or add nodes");
+        }
         for (PlannedResource each : volumes) {
             String remedy = ", and nothing was restored; restore under another name with --volume and --as";
             if (destination.cluster.find(each.resource()).isPresent()) {

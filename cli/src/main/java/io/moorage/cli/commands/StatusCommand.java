@@ -118,6 +118,10 @@ public final class StatusCommand extends CliCommand {
         session.print((report.directory() == null ? "Cluster" : "Cluster in " + report.directory()) + ", API "
                 + report.api() + ": " + report.status()
                 + (report.reason().isEmpty() ? "" : " (" + report.reason() + ")"));
+        if (report.nodes().size() == 1) {
+            session.print(
+                    "There is one copy of the data: only a backup or a second site survives the loss of its disk.");
+        }
         if (!report.spaceWarning().isEmpty()) {
             session.print("Space is low: " + report.spaceWarning());
         }

@@ -113,6 +113,7 @@ public final class UpCommand extends CliCommand {
         }
         Path directory = session.dataDirectory();
         ClusterDirectory.checkUsable(directory);
+        LocalCluster.find(directory).ifPresent(LocalCluster::checkHasProcesses);
         LocalCluster cluster;
         try (Closeable lock = ClusterDirectory.lock(directory)) {
             cluster = createOrStart(directory, domains);

@@ -119,8 +119,8 @@ public final class Kubelet implements PodRunner {
     }
 
     @Override
-    public boolean hasStartingPods() {
-        return hasStartingPods;
+    public Duration interval() {
+        return hasStartingPods ? Duration.ofMillis(200) : Duration.ofSeconds(1);
     }
 
     static String processName(ObjectNode pod) {

@@ -30,6 +30,10 @@ import java.util.concurrent.TimeUnit;
 final class ReadinessProbes implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** While the probes of a pod succeed. The kubelet notices the end of its process without one. */
+    private static final long HEALTHY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     /** While a pod is not ready. */
     private static final long UNREADY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     /** Consecutive failures after which a ready pod becomes unready. */
@@ -43,7 +47,7 @@ final class ReadinessProbes implements AutoCloseable {
         private boolean ready;
         private int failures;
         private boolean probing;
-        private long last = System.nanoTime() - INTERVAL_NANOS;
+        private long last = System.nanoTime() - HEALTHY_INTERVAL_NANOS;
 
         State(boolean ready) {
             this.ready = ready;
@@ -71,7 +75,9 @@ final class ReadinessProbes implements AutoCloseable {
         Probe probe = new Probe(program, port);
         State state = states.computeIfAbsent(probe, key -> new State(initially));
         synchronized (state) {
-            long interval = state.ready ? INTERVAL_NANOS : UNREADY_INTERVAL_NANOS;
+            long interval = !state.ready
+                    ? UNREADY_INTERVAL_NANOS
+                    : state.failures > 0 ? INTERVAL_NANOS : HEALTHY_INTERVAL_NANOS;
             if (!state.probing && System.nanoTime() - state.last >= interval) {
                 state.probing = true;
                 threads.execute(() -> run(probe, state));

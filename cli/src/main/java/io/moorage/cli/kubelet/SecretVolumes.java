@@ -20,13 +20,13 @@ import java.util.stream.Stream;
  * runs, so that its process can reload renewed certificates. Each file is replaced atomically, but one after the other:
  * a reader may see a new certificate with the old key, and must try again.
  */
-final class SecretVolumes {
+public final class SecretVolumes {
     private final ControllerClient api;
     private final Path root;
     /** Resource versions of the Secrets in the files, by directory of the volume. */
     private final Map<Path, String> written = new HashMap<>();
 
-    SecretVolumes(ControllerClient api, Path root) {
+    public SecretVolumes(ControllerClient api, Path root) {
         this.api = api;
         this.root = root;
     }
@@ -83,11 +83,12 @@ final class SecretVolumes {
         }
     }
 
-    private void write(Path directory, ObjectNode secret) throws IOException {
+    /** Writes the entries of a Secret as the files of a directory, and returns whether it has changed since the last call. */
+    public boolean write(Path directory, ObjectNode secret) throws IOException {
         String version = KubernetesObjects.uid(secret)
                 + secret.at("/metadata/resourceVersion").asText();
         if (version.equals(written.get(directory))) {
-            return;
+            return false;
         }
         JsonNode data = secret.path("data");
         for (Map.Entry<String, JsonNode> entry : data.properties()) {
@@ -106,6 +107,7 @@ final class SecretVolumes {
             }
         }
         written.put(directory, version);
+        return true;
     }
 
     /** Deletes the files of a pod that no longer exists. */

@@ -30,8 +30,10 @@ public enum ClassArchive {
                     + "|picocli/|io/moorage/(cli|localkubernetes|crds|client)/|java/net/http/|jdk/internal/net/http/"),
     /** For the supervisor and API servers. */
     CONTROL_PLANE(true, ClassArchive.STORAGE + "|picocli/|io/moorage/cli/(commands|files)/"),
+    /** From a training run of its own, which the launcher makes at the first {@code moorage serve}. */
+    SERVE(true, "picocli/|@cp io/moorage/cli/(MoorageCommand|commands/)|@lambda-proxy .*picocli/"),
     /** For all programs of the container image. Not linked, because each would load the classes of the others. */
-    IMAGE(false, "picocli/|io/moorage/(cli|localkubernetes)/");
+    IMAGE(false, ClassArchive.LINKS_TO_PICOCLI);
 
     /** System property with the directory of the archives. */
     public static final String DIRECTORY = "moorage.classes";

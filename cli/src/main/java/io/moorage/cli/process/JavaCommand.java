@@ -35,6 +35,17 @@ public final class JavaCommand {
     public static List<String> ofPod(
             String mainClass, ClassArchive archive, ManagedProcess process, Path config, int heapMiB) {
         List<String> command = jvm(process, archive, heapMiB);
+        command.addAll(forSmallRequests());
+        String options = System.getProperty(CHILD_JVM_OPTIONS, System.getenv(JVM_OPTIONS));
+        if (options != null && !options.isBlank()) {
+            command.addAll(List.of(options.trim().split("\\s+")));
+        }
+        return program(command, mainClass, config);
+    }
+
+    /** Returns the options of a JVM that answers one small request after the other. The list is modifiable. */
+    public static List<String> forSmallRequests() {
+        List<String> command = new ArrayList<>();
         // The first requests take ten times as long in the interpreter. So compile a method after 64 calls, not 256.
         command.addAll(List.of(
                 "-XX:Tier0InvokeNotifyFreqLog=5",
@@ -46,11 +57,7 @@ public final class JavaCommand {
             // Only JVMs for Linux know the option. They ignore it if the kernel has no such pages.
             command.add("-XX:+UseTransparentHugePages");
         }
-        String options = System.getProperty(CHILD_JVM_OPTIONS, System.getenv(JVM_OPTIONS));
-        if (options != null && !options.isBlank()) {
-            command.addAll(List.of(options.trim().split("\\s+")));
-        }
-        return program(command, mainClass, config);
+        return command;
     }
 
     /** Command line of the supervisor, which passes this program's JVM options and class archive on to the pods. */

@@ -26,6 +26,7 @@ public final class ManagedProcess {
     private static final long POLL_INTERVAL_MS = 20;
 
     private final String name;
+    private final String process;
     private final Path directory;
     private final Path logs;
 
@@ -34,7 +35,13 @@ public final class ManagedProcess {
      * @param logs directory of the other files
      */
     public ManagedProcess(String name, Path directory, Path logs) {
+        this(name, name, directory, logs);
+    }
+
+    /** For a program that shares its process with others. @param process names the files */
+    public ManagedProcess(String name, String process, Path directory, Path logs) {
         this.name = name;
+        this.process = process;
         this.directory = directory;
         this.logs = logs;
     }
@@ -44,16 +51,16 @@ public final class ManagedProcess {
     }
 
     public Path logFile() {
-        return logs.resolve(name + ".log");
+        return logs.resolve(process + ".log");
     }
 
     /** The file with standard output and error. */
     public Path outputFile() {
-        return logs.resolve(name + ".out");
+        return logs.resolve(process + ".out");
     }
 
     private Path pidFile() {
-        return directory.resolve(name + PID);
+        return directory.resolve(process + PID);
     }
 
     /** RUNNING → ENDING → ENDED. */
@@ -127,9 +134,12 @@ public final class ManagedProcess {
                 .redirectInput(new java.io.File("/dev/null"))
                 .redirectOutput(outputFile().toFile());
         removeMoorageVariables(builder);
-        Process process = builder.start();
-        PrivateFiles.replace(
-                pidFile(), process.pid() + " " + ProcessStamp.of(process.pid()).orElse("ended") + "\n");
+        record(builder.start().pid());
+    }
+
+    /** Writes the pid file. */
+    public void record(long pid) throws IOException {
+        PrivateFiles.replace(pidFile(), pid + " " + ProcessStamp.of(pid).orElse("ended") + "\n");
     }
 
     /** Removes the variables that configure the present command. Storage nodes and API servers would take them for their settings. */

@@ -29,7 +29,9 @@ class ClassArchiveTest {
         assertThat(ClassArchive.CONTROL_PLANE.select(LIST))
                 .contains(OBJECT, JETTY)
                 .doesNotContain(RATIS, RATIS_CONSTANTS, PICOCLI);
-        assertThat(ClassArchive.IMAGE.select(LIST)).containsExactly(OBJECT, INVOKER, RATIS, RATIS_CONSTANTS, JETTY);
+        assertThat(ClassArchive.IMAGE.select(LIST))
+                .containsExactly(OBJECT, INVOKER, RATIS, RATIS_CONSTANTS, JETTY, PICOCLI);
+        assertThat(ClassArchive.SERVE.select(LIST)).containsExactly(OBJECT, INVOKER, RATIS, RATIS_CONSTANTS, JETTY);
     }
 
     @Test

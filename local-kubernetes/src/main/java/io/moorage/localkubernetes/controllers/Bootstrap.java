@@ -30,7 +30,7 @@ public final class Bootstrap {
         this.resources = resources;
     }
 
-    /** Creates the resources that are missing, and replaces the definitions by those of this version. */
+    /** Creates the resources that are missing. */
     public void run() {
         try (InputStream in = Bootstrap.class.getResourceAsStream(RESOURCES);
                 MappingIterator<ObjectNode> objects =
@@ -41,6 +41,10 @@ public final class Bootstrap {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Stores the definitions of this version, for clients that list them. The API serves their resources without that. */
+    public void installDefinitions() {
         resources.catalog().definitions().forEach(this::install);
     }
 

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * changes.
  *
  * <p>Controllers are level-triggered: each round compares all resources with what should be. A round follows every
- * change, and happens every 10 s in any case. The pod runner also runs every 500 ms, or 200 ms while a pod starts,
+ * change, and happens every 30 s in any case. The pod runner also runs at its own interval,
  * because processes end without a change of a resource.
  */
 public final class ControlLoop implements AutoCloseable {
@@ -27,9 +27,7 @@ public final class ControlLoop implements AutoCloseable {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlLoop.class);
-    private static final long PODS_INTERVAL_MS = 500;
-    private static final long STARTING_PODS_INTERVAL_MS = 200;
-    private static final long ROUND_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long ROUND_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
     /** Changes often come in groups; one round serves all within this time. */
     private static final long BATCHING_MS = 20;
 
@@ -74,8 +72,7 @@ public final class ControlLoop implements AutoCloseable {
         while (!stopping) {
             boolean changed;
             try {
-                changed = changes.tryAcquire(
-                        pods.hasStartingPods() ? STARTING_PODS_INTERVAL_MS : PODS_INTERVAL_MS, TimeUnit.MILLISECONDS);
+                changed = changes.tryAcquire(pods.interval().toMillis(), TimeUnit.MILLISECONDS);
                 if (changed) {
                     Thread.sleep(BATCHING_MS);
                     changes.drainPermits();

@@ -1,5 +1,7 @@
 package io.moorage.localkubernetes.controllers;
 
+import java.time.Duration;
+
 /**
  * Runs the pods that are bound to {@link Bootstrap#NODE}, and writes their status; a kubelet. The program that embeds
  * this Kubernetes supplies it, because only that program knows how to run a container without an image. Called by one
@@ -20,8 +22,8 @@ public interface PodRunner extends AutoCloseable {
     /** Starts, stops and probes pods as needed. Must return quickly: it delays all controllers. */
     void reconcile();
 
-    /** Whether a pod was starting in the last round. The control loop calls more often then. */
-    boolean hasStartingPods();
+    /** Returns how soon the control loop must call again if no resource changes. */
+    Duration interval();
 
     /** Releases resources. Pods with a process of their own keep running. */
     @Override

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.base.Suppliers;
 import com.networknt.schema.Error;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SchemaRegistryConfig;
@@ -14,6 +15,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /**
  * Checks resources against the schemas of their types, as a Kubernetes API server does: prunes unknown fields, fills in
@@ -34,10 +36,11 @@ public final class SchemaValidator {
      */
     public record Violation(String reason, String field, String message) {}
 
-    private final SchemaRegistry registry = SchemaRegistry.withDefaultDialect(
+    private final Supplier<SchemaRegistry> registry = Suppliers.memoize(() -> SchemaRegistry.withDefaultDialect(
             SpecificationVersion.DRAFT_2020_12,
             builder -> builder.schemaRegistryConfig(
-                    SchemaRegistryConfig.builder().pathType(PathType.JSON_PATH).build()));
+                    SchemaRegistryConfig.builder().pathType(PathType.JSON_PATH).build())));
+
     private final Map<String, com.networknt.schema.Schema> compiled = new ConcurrentHashMap<>();
     private final ResourceCatalog catalog;
     private volatile CelValidator rules;
@@ -140,7 +143,7 @@ public final class SchemaValidator {
         return compiled.computeIfAbsent(type.resource(), name -> {
             ObjectNode document = JSON.createObjectNode().put("$ref", "#/components/schemas/" + type.definition());
             document.putObject("components").set("schemas", catalog.components());
-            return registry.getSchema(document);
+            return registry.get().getSchema(document);
         });
     }
 

@@ -125,7 +125,7 @@ final class Admission {
     }
 
     /** Validates a resource. @param live null if it is new. @throws StatusException 422 that names the fields */
-    void check(ResourceRef resource, ObjectNode body, ObjectNode live) {
+    void check(ResourceRef resource, ObjectNode body, ObjectNode live, RequestOptions.Checks checks) {
         ResourceType type = resource.type();
         String name = body.at("/metadata/name").asText();
         List<Violation> violations = new ArrayList<>();
@@ -141,7 +141,12 @@ final class Admission {
                             + " alphanumeric characters, '-' or '.', and must start and end with an alphanumeric"
                             + " character"));
         }
-        violations.addAll(validator.violations(type, body, live));
+        if (checks == RequestOptions.Checks.ALL
+                || checks == RequestOptions.Checks.CHANGED_SPECS
+                        && type.custom()
+                        && (live == null || specDiffers(live, body))) {
+            violations.addAll(validator.violations(type, body, live));
+        }
         if (!type.custom() && violations.isEmpty()) {
             violations.addAll(BuiltInRules.violations(body));
             if (live != null) {

@@ -16,9 +16,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.io.Content;
-import org.eclipse.jetty.server.Request;
-import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.Fields;
 
@@ -28,28 +25,52 @@ final class KubernetesExchange {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final YAMLMapper YAML = new YAMLMapper();
 
-    private final Request request;
-    private final Response response;
-    private final Callback callback;
-    private final Fields query;
+    /** Carries a request and its response. */
+    interface Transport {
+        /** Returns a header of the request; null if it is missing. */
+        String header(String name);
 
-    KubernetesExchange(Request request, Response response, Callback callback) {
-        this.request = request;
-        this.response = response;
-        this.callback = callback;
-        this.query = Request.extractQueryParameters(request);
+        InputStream body();
+
+        void addHeader(String name, String value);
+
+        void setStatus(int status);
+
+        /** Writes a part of the response, and before the first one its headers. One write at a time; does not block. */
+        void write(boolean isLast, ByteBuffer bytes, Callback written);
+
+        /** Is completed when the response has ended. */
+        Callback done();
+
+        /** Whether the client is a program of Moorage in this process. */
+        default boolean isInProcess() {
+            return false;
+        }
+    }
+
+    private final String method;
+    private final String path;
+    private final Fields query;
+    private final Transport transport;
+
+    /** @param path percent-encoded */
+    KubernetesExchange(String method, String path, Fields query, Transport transport) {
+        this.method = method;
+        this.path = path;
+        this.query = query;
+        this.transport = transport;
     }
 
     String method() {
-        return request.getMethod();
+        return method;
     }
 
     String path() {
-        return request.getHttpURI().getPath();
+        return path;
     }
 
     String header(HttpHeader name) {
-        return request.getHeaders().get(name);
+        return transport.header(name.asString());
     }
 
     /** Returns a query parameter; "" if it is missing. */
@@ -62,12 +83,8 @@ final class KubernetesExchange {
         return List.of("true", "1").contains(parameter(name).toLowerCase(Locale.ROOT));
     }
 
-    Response response() {
-        return response;
-    }
-
-    Callback callback() {
-        return callback;
+    Transport transport() {
+        return transport;
     }
 
     /**
@@ -119,7 +136,12 @@ final class KubernetesExchange {
             case "Ignore" -> RequestOptions.FieldValidation.IGNORE;
             default -> RequestOptions.FieldValidation.WARN;
         };
-        return new RequestOptions.Write(manager, !parameter("dryRun").isEmpty(), validation, flag("force"));
+        return new RequestOptions.Write(
+                manager,
+                !parameter("dryRun").isEmpty(),
+                validation,
+                flag("force"),
+                transport.isInProcess() ? RequestOptions.Checks.CHANGED_SPECS : RequestOptions.Checks.ALL);
     }
 
     /** Reads DeleteOptions from the body or, where it has none, from the query. */
@@ -147,7 +169,7 @@ final class KubernetesExchange {
     /** Returns the body, or a missing node. @throws StatusException if it is too large, or cannot be parsed */
     JsonNode body() throws IOException {
         byte[] bytes;
-        try (InputStream in = Content.Source.asInputStream(request)) {
+        try (InputStream in = transport.body()) {
             bytes = in.readNBytes(MAX_BODY_BYTES + 1);
         }
         if (bytes.length > MAX_BODY_BYTES) {
@@ -166,7 +188,7 @@ final class KubernetesExchange {
                     "the body is '" + type + "'; it must be JSON or YAML, as `kubectl apply -f` sends it");
         }
         try {
-            JsonNode body = (yaml ? YAML : JSON).readTree(bytes);
+            JsonNode body = (yaml && !transport.isInProcess() ? YAML : JSON).readTree(bytes);
             return body == null ? JSON.missingNode() : body;
         } catch (JsonProcessingException e) {
             throw StatusException.badRequest("the body cannot be parsed: " + e.getOriginalMessage());
@@ -181,8 +203,8 @@ final class KubernetesExchange {
     }
 
     void warn(List<String> warnings) {
-        warnings.forEach(warning -> response.getHeaders()
-                .add("Warning", "299 - \"" + warning.replace("\\", "\\\\").replace("\"", "\\\"") + "\""));
+        warnings.forEach(warning -> transport.addHeader(
+                "Warning", "299 - \"" + warning.replace("\\", "\\\\").replace("\"", "\\\"") + "\""));
     }
 
     void respond(int status, JsonNode content) {
@@ -190,8 +212,8 @@ final class KubernetesExchange {
     }
 
     void respond(int status, String contentType, String text) {
-        response.setStatus(status);
-        response.getHeaders().put(HttpHeader.CONTENT_TYPE, contentType);
-        response.write(true, ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), callback);
+        transport.setStatus(status);
+        transport.addHeader(HttpHeader.CONTENT_TYPE.asString(), contentType);
+        transport.write(true, ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), transport.done());
     }
 }

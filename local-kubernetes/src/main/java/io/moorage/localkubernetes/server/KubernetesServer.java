@@ -1,15 +1,10 @@
 package io.moorage.localkubernetes.server;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.moorage.localkubernetes.schema.ResourceType;
 import java.io.IOException;
-import java.time.InstantSource;
-import java.util.List;
-import java.util.Optional;
-import java.util.function.Predicate;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.AbstractConnectionFactory;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
@@ -24,28 +19,21 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Kubernetes' REST API on 127.0.0.1: by HTTPS, and by HTTP for clients in this process. A client with the token of its {@link ServerIdentity} may do everything. */
+/** Serves the {@link KubernetesApi} on 127.0.0.1, by HTTPS. A client with the token of its {@link ServerIdentity} may do everything. */
 public final class KubernetesServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KubernetesServer.class);
     private static final int MAX_THREADS = 32;
     private static final long IDLE_TIMEOUT_MS = 3_600_000;
     private static final long STOP_TIMEOUT_MS = 2_000;
 
-    private final ResourceRegistry resources;
-    private final Discovery discovery;
-    private final WatchStreams watches;
+    private final KubernetesApi api;
     private final ServerIdentity identity;
-    private final InstantSource clock;
     private final Server server;
     private final ServerConnector connector;
-    private final ServerConnector plainConnector;
 
-    private KubernetesServer(ResourceRegistry resources, ServerIdentity identity, int port, InstantSource clock) {
-        this.resources = resources;
+    private KubernetesServer(KubernetesApi api, ServerIdentity identity, int port) {
+        this.api = api;
         this.identity = identity;
-        this.discovery = new Discovery(resources.catalog());
-        this.watches = new WatchStreams(resources.store());
-        this.clock = clock;
         QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, 2);
         threads.setName("kubernetes");
         threads.setDaemon(true);
@@ -61,24 +49,25 @@ public final class KubernetesServer implements AutoCloseable {
         connector.setPort(port);
         connector.setIdleTimeout(IDLE_TIMEOUT_MS);
         server.addConnector(connector);
-        plainConnector = new ServerConnector(server, 0, 1, new HttpConnectionFactory(http));
-        plainConnector.setHost("127.0.0.1");
-        plainConnector.setIdleTimeout(IDLE_TIMEOUT_MS);
-        server.addConnector(plainConnector);
         server.setStopTimeout(STOP_TIMEOUT_MS);
         server.setHandler(new Handler.Abstract() {
             @Override
             public boolean handle(Request request, Response response, Callback callback) {
-                KubernetesServer.this.handle(request, new KubernetesExchange(request, response, callback));
+                KubernetesServer.this.handle(
+                        request,
+                        new KubernetesExchange(
+                                request.getMethod(),
+                                request.getHttpURI().getPath(),
+                                Request.extractQueryParameters(request),
+                                new JettyTransport(request, response, callback)));
                 return true;
             }
         });
     }
 
     /** @param port 0 for any free port. @throws IOException if the port is taken */
-    public static KubernetesServer start(
-            ResourceRegistry resources, ServerIdentity identity, int port, InstantSource clock) throws IOException {
-        KubernetesServer server = new KubernetesServer(resources, identity, port, clock);
+    public static KubernetesServer start(KubernetesApi api, ServerIdentity identity, int port) throws IOException {
+        KubernetesServer server = new KubernetesServer(api, identity, port);
         try {
             server.server.start();
             return server;
@@ -94,14 +83,8 @@ public final class KubernetesServer implements AutoCloseable {
         return "https://127.0.0.1:" + connector.getLocalPort();
     }
 
-    /** See {@link io.moorage.localkubernetes.LocalKubernetes#inProcessUrl}. */
-    public String inProcessUrl() {
-        return "http://127.0.0.1:" + plainConnector.getLocalPort();
-    }
-
     @Override
     public void close() {
-        watches.close();
         try {
             server.stop();
         } catch (Exception e) {
@@ -110,141 +93,41 @@ public final class KubernetesServer implements AutoCloseable {
     }
 
     private void handle(Request request, KubernetesExchange exchange) {
-        try {
-            if (!identity.accepts(exchange.header(HttpHeader.AUTHORIZATION))) {
-                throw new StatusException(401, "Unauthorized", "Unauthorized");
-            }
-            if (request.getHeaders().contains(HttpHeader.UPGRADE, "websocket")) {
-                // Fabric8's client then watches by plain HTTP.
-                exchange.respond(200, "text/plain", "WebSockets are not served");
-                return;
-            }
-            if (exchange.path().equals("/openapi/v2")) {
-                // kubectl validates a List by this document. An empty one, in protocol buffers, leaves that to the
-                // server.
-                exchange.respond(200, "application/com.github.proto-openapi.spec.v2.v1.0+protobuf", "");
-                return;
-            }
-            Optional<ObjectNode> document =
-                    exchange.method().equals("GET") ? discovery.document(exchange.path()) : Optional.empty();
-            if (document.isPresent()) {
-                exchange.respond(200, document.get());
-            } else {
-                handleResource(
-                        exchange, exchange.resource(resources.catalog()).orElseThrow(KubernetesServer::notFound));
-            }
-        } catch (StatusException e) {
-            exchange.respond(e.code(), e.json());
-        } catch (IOException | RuntimeException e) {
-            LOG.error("{} {} failed", exchange.method(), exchange.path(), e);
-            exchange.respond(500, new StatusException(500, "InternalError", String.valueOf(e.getMessage())).json());
+        if (!identity.accepts(exchange.header(HttpHeader.AUTHORIZATION))) {
+            exchange.respond(401, new StatusException(401, "Unauthorized", "Unauthorized").json());
+        } else if (request.getHeaders().contains(HttpHeader.UPGRADE, "websocket")) {
+            // Fabric8's client then watches by plain HTTP.
+            exchange.respond(200, "text/plain", "WebSockets are not served");
+        } else {
+            api.handle(exchange);
         }
     }
 
-    private static StatusException notFound() {
-        return new StatusException(404, "NotFound", "the server could not find the requested resource");
-    }
-
-    private static StatusException notAllowed(KubernetesExchange exchange, ResourceRef target) {
-        return new StatusException(
-                405,
-                "MethodNotAllowed",
-                exchange.method() + " is not allowed on " + target.type().resource());
-    }
-
-    private void handleResource(KubernetesExchange exchange, ResourceRef target) throws IOException {
-        ResponseFormat format = ResponseFormat.negotiate(
-                exchange.header(HttpHeader.ACCEPT), exchange.parameter("includeObject"), clock);
-        ResourceType type = target.type();
-        if (!target.subresource().isEmpty()
-                && !(target.isStatus() && type.hasStatus())
-                && !(target.isScale() && type.scale() != null)) {
-            throw notFound();
+    private record JettyTransport(Request request, Response response, Callback done)
+            implements KubernetesExchange.Transport {
+        @Override
+        public String header(String name) {
+            return request.getHeaders().get(name);
         }
-        String method = exchange.method();
-        if (method.equals("GET") && exchange.flag("watch")) {
-            watches.start(exchange, type, target.namespace(), selected(exchange, target), format);
-            return;
-        }
-        // Collections are listed and created in; everything else is done to single resources.
-        if (target.isCollection() ? !List.of("GET", "POST").contains(method) : method.equals("POST")) {
-            throw notAllowed(exchange, target);
-        }
-        switch (method) {
-            case "GET" -> {
-                if (target.isCollection()) {
-                    list(exchange, target, format);
-                } else {
-                    respond(exchange, 200, target, resources.get(target), format);
-                }
-            }
-            case "POST" -> {
-                ObjectNode body = exchange.object();
-                respond(exchange, target, format, resources.create(target, body, exchange.writeOptions()));
-            }
-            case "PUT" -> {
-                ObjectNode body = exchange.object();
-                respond(exchange, target, format, resources.update(target, body, exchange.writeOptions()));
-            }
-            case "PATCH" -> {
-                JsonNode patch = exchange.body();
-                String contentType = exchange.contentType();
-                respond(exchange, target, format, resources.patch(target, contentType, patch, exchange.writeOptions()));
-            }
-            case "DELETE" -> delete(exchange, target, format);
-            default -> throw notAllowed(exchange, target);
-        }
-    }
 
-    private static void respond(
-            KubernetesExchange exchange, ResourceRef target, ResponseFormat format, ResourceRegistry.Written written) {
-        exchange.warn(written.warnings());
-        respond(exchange, written.created() ? 201 : 200, target, written.object(), format);
-    }
-
-    private static void respond(
-            KubernetesExchange exchange, int status, ResourceRef target, ObjectNode object, ResponseFormat format) {
-        exchange.respond(
-                status, target.isScale() ? target.type().scale().of(object) : format.one(target.type(), object));
-    }
-
-    private static Predicate<JsonNode> selected(KubernetesExchange exchange, ResourceRef target) {
-        Predicate<JsonNode> selected = Selectors.labels(exchange.parameter("labelSelector"))
-                .and(Selectors.fields(exchange.parameter("fieldSelector")));
-        return target.isCollection()
-                ? selected
-                : selected.and(
-                        resource -> resource.at("/metadata/name").asText().equals(target.name()));
-    }
-
-    private void list(KubernetesExchange exchange, ResourceRef target, ResponseFormat format) {
-        List<ObjectNode> found;
-        long version;
-        synchronized (resources.store()) {
-            version = resources.store().version();
-            found = resources.store().list(target.type().resource(), target.namespace());
+        @Override
+        public InputStream body() {
+            return Content.Source.asInputStream(request);
         }
-        found = found.stream().filter(selected(exchange, target)).toList();
-        exchange.respond(200, format.list(target.type(), found, Long.toString(version)));
-    }
 
-    private void delete(KubernetesExchange exchange, ResourceRef target, ResponseFormat format) throws IOException {
-        RequestOptions.Delete options = exchange.deleteOptions();
-        ObjectNode live = resources.get(target);
-        Optional<ObjectNode> remaining = resources.delete(target, options);
-        if (remaining.isPresent()) {
-            respond(exchange, 200, target, remaining.get(), format);
-            return;
+        @Override
+        public void addHeader(String name, String value) {
+            response.getHeaders().add(name, value);
         }
-        ObjectNode status = JsonNodeFactory.instance.objectNode();
-        status.put("kind", "Status").put("apiVersion", "v1");
-        status.putObject("metadata");
-        status.put("status", "Success");
-        status.putObject("details")
-                .put("name", live.at("/metadata/name").asText())
-                .put("group", target.type().group())
-                .put("kind", target.type().plural())
-                .put("uid", live.at("/metadata/uid").asText());
-        exchange.respond(200, status);
+
+        @Override
+        public void setStatus(int status) {
+            response.setStatus(status);
+        }
+
+        @Override
+        public void write(boolean isLast, ByteBuffer bytes, Callback written) {
+            response.write(isLast, bytes, written);
+        }
     }
 }

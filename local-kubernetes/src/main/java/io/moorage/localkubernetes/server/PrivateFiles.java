@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -29,7 +30,15 @@ public final class PrivateFiles {
         Files.createDirectories(directory);
         if (hasPermissions(directory)
                 && !Files.getPosixFilePermissions(directory).equals(DIRECTORY)) {
-            Files.setPosixFilePermissions(directory, DIRECTORY);
+            try {
+                Files.setPosixFilePermissions(directory, DIRECTORY);
+            } catch (FileSystemException e) {
+                // The root of a container's volume often belongs to another user. What is created in it is still
+                // private.
+                if (!Files.isWritable(directory)) {
+                    throw e;
+                }
+            }
         }
     }
 

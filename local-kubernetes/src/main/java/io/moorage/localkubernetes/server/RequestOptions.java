@@ -11,6 +11,15 @@ public final class RequestOptions {
         STRICT
     }
 
+    /** What is checked against its schema and its CEL rules. Loading the two libraries for that takes longer than the rest of a start. */
+    public enum Checks {
+        ALL,
+        /** For Moorage's own programs: only the specs of custom resources can contain input of users. */
+        CHANGED_SPECS,
+        /** For resources that the caller has built from values that it has checked. */
+        NONE
+    }
+
     /**
      * Options of a create, update or patch.
      *
@@ -18,11 +27,11 @@ public final class RequestOptions {
      * @param dryRun whether to validate only, and store nothing
      * @param force whether server-side apply takes over fields that other managers own
      */
-    public record Write(String manager, boolean dryRun, FieldValidation fieldValidation, boolean force) {
+    public record Write(String manager, boolean dryRun, FieldValidation fieldValidation, boolean force, Checks checks) {
 
         /** Options of a controller's write. */
         public static Write by(String controller) {
-            return new Write(controller, false, FieldValidation.IGNORE, true);
+            return new Write(controller, false, FieldValidation.IGNORE, true, Checks.CHANGED_SPECS);
         }
     }
 

@@ -12,6 +12,7 @@ import io.moorage.localkubernetes.schema.ResourceType;
 import io.moorage.localkubernetes.schema.SchemaValidator;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -25,9 +26,9 @@ import java.util.concurrent.ThreadLocalRandom;
  * when it is on disk. Returned objects belong to the store and must not be changed.
  */
 public final class ResourceRegistry {
-    static final String APPLY_PATCH = "application/apply-patch+yaml";
+    public static final String APPLY_PATCH = "application/apply-patch+yaml";
     private static final String JSON_PATCH = "application/json-patch+json";
-    private static final String MERGE_PATCH = "application/merge-patch+json";
+    public static final String MERGE_PATCH = "application/merge-patch+json";
     private static final String STRATEGIC_PATCH = "application/strategic-merge-patch+json";
 
     /** Letters of generated names; as in Kubernetes without vowels, so that no words come out. */
@@ -41,6 +42,7 @@ public final class ResourceRegistry {
     private final ResourceStore store;
     private final ResourceCatalog catalog;
     private final Admission admission;
+    private volatile Restriction restriction = (resource, next, live) -> List.of();
     private final InstantSource clock;
 
     public ResourceRegistry(ResourceStore store, ResourceCatalog catalog, InstantSource clock) {
@@ -48,6 +50,22 @@ public final class ResourceRegistry {
         this.catalog = catalog;
         this.admission = new Admission(new SchemaValidator(catalog));
         this.clock = clock;
+    }
+
+    /** Lets a restriction see all further changes. */
+    public void restrict(Restriction added) {
+        restriction = added;
+    }
+
+    private List<String> withRestriction(
+            List<String> warnings, ResourceRef resource, ObjectNode next, ObjectNode live) {
+        try {
+            List<String> all = new ArrayList<>(warnings);
+            all.addAll(restriction.check(resource, next, live));
+            return all;
+        } catch (Restriction.RefusedException e) {
+            throw new StatusException(422, "Invalid", e.getMessage());
+        }
     }
 
     public ResourceCatalog catalog() {
@@ -130,8 +148,8 @@ public final class ResourceRegistry {
             metadata.put("generation", 1);
         }
         List<String> warnings = admission.clean(body, resource.type(), options);
-        admission.check(resource, body, null);
-        return warnings;
+        admission.check(resource, body, null, options.checks());
+        return withRestriction(warnings, resource, body, null);
     }
 
     private void checkNamespace(ResourceRef resource) {
@@ -166,7 +184,7 @@ public final class ResourceRegistry {
     }
 
     /** @param contentType tells the kind of patch */
-    Written patch(ResourceRef resource, String contentType, JsonNode patch, RequestOptions.Write options) {
+    public Written patch(ResourceRef resource, String contentType, JsonNode patch, RequestOptions.Write options) {
         Written written;
         synchronized (store) {
             if (contentType.equals(APPLY_PATCH)) {
@@ -319,7 +337,8 @@ public final class ResourceRegistry {
         if (Admission.isSame(live, next)) {
             return new Written(live, false, warnings);
         }
-        admission.check(resource, next, live);
+        admission.check(resource, next, live, options.checks());
+        warnings = withRestriction(warnings, resource, next, live);
         if (options.dryRun()) {
             return new Written(next, false, warnings);
         }
@@ -341,6 +360,7 @@ public final class ResourceRegistry {
     public Optional<ObjectNode> delete(ResourceRef resource, RequestOptions.Delete options) {
         Optional<ObjectNode> remaining;
         synchronized (store) {
+            withRestriction(List.of(), resource, null, get(resource));
             remaining = Deletion.start(this, resource, get(resource), options);
         }
         store.force();

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 
 /**
@@ -67,8 +68,8 @@ final class WatchStreams implements AutoCloseable {
         }
         String timeout = exchange.parameter("timeoutSeconds");
         long seconds = timeout.matches("[1-9]\\d{0,8}") ? Math.min(Long.parseLong(timeout), MAX_SECONDS) : MAX_SECONDS;
-        exchange.response().setStatus(200);
-        exchange.response().getHeaders().put(HttpHeader.CONTENT_TYPE, "application/json");
+        exchange.transport().setStatus(200);
+        exchange.transport().addHeader(HttpHeader.CONTENT_TYPE.asString(), "application/json");
         Stream stream = new Stream(exchange, type, namespace, selected, format);
         streams.add(stream);
         stream.sendHeaders();
@@ -116,7 +117,7 @@ final class WatchStreams implements AutoCloseable {
         /** Sends the response headers at once: clients wait for them before they consider the watch established. */
         void sendHeaders() {
             writing = true;
-            exchange.response().write(false, null, Callback.from(this::written, this::fail));
+            exchange.transport().write(false, BufferUtil.EMPTY_BUFFER, Callback.from(this::written, this::fail));
         }
 
         /**
@@ -253,9 +254,9 @@ final class WatchStreams implements AutoCloseable {
                 }
             }
             if (lines == null) {
-                exchange.response().write(true, null, Callback.from(this::finish, this::fail));
+                exchange.transport().write(true, BufferUtil.EMPTY_BUFFER, Callback.from(this::finish, this::fail));
             } else {
-                exchange.response().write(false, ByteBuffer.wrap(lines), Callback.from(this::written, this::fail));
+                exchange.transport().write(false, ByteBuffer.wrap(lines), Callback.from(this::written, this::fail));
             }
         }
 
@@ -268,12 +269,12 @@ final class WatchStreams implements AutoCloseable {
 
         private void finish() {
             close();
-            exchange.callback().succeeded();
+            exchange.transport().done().succeeded();
         }
 
         private void fail(Throwable cause) {
             close();
-            exchange.callback().failed(cause);
+            exchange.transport().done().failed(cause);
         }
 
         private void close() {

@@ -76,7 +76,8 @@ final class ClusterConditions {
                                         .current(GroupId.parse(known.id()))
                                         .equals(group)))
                 .toList();
-        boolean apiAnswers = round.cluster.getSpec().api().replicas() == 0
+        boolean apiAnswers = round.oneProcess.isPresent()
+                || round.cluster.getSpec().api().replicas() == 0
                 || api.map(Deployment::getStatus)
                                 .map(DeploymentStatus::getReadyReplicas)
                                 .orElse(0)

@@ -57,10 +57,17 @@ final class ClusterInformers {
 
     private final Map<Class<?>, InformerEventSource<? extends HasMetadata, StorageCluster>> sources = new HashMap<>();
 
+    private final List<Class<? extends HasMetadata>> labelledTypes;
+
+    /** @param hasPods false for {@link io.moorage.operator.common.OneProcess}, whose only objects are those with certificates */
+    ClusterInformers(boolean hasPods) {
+        labelledTypes = hasPods ? LABELLED_TYPES : List.of(ConfigMap.class, Secret.class);
+    }
+
     /** Creates the event sources of the controller. Call once. */
     List<EventSource<?, StorageCluster>> prepare(EventSourceContext<StorageCluster> context) {
         List<EventSource<?, StorageCluster>> all = new ArrayList<>();
-        LABELLED_TYPES.forEach(type -> all.add(labelled(type, context)));
+        labelledTypes.forEach(type -> all.add(labelled(type, context)));
         all.add(referring(
                 Volume.class,
                 volume -> volume.getSpec().clusterRef().name(),
@@ -135,6 +142,9 @@ final class ClusterInformers {
 
     /** The objects that belong to a cluster or name it in their spec. */
     <T extends HasMetadata> List<T> get(StorageCluster cluster, Class<T> type) {
+        if (LABELLED_TYPES.contains(type) && !labelledTypes.contains(type)) {
+            return List.of();
+        }
         return sources.get(type).getSecondaryResources(cluster).stream()
                 .map(type::cast)
                 .toList();

@@ -18,6 +18,7 @@ import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.GroupIds;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.OneProcess;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.time.Instant;
@@ -70,6 +71,9 @@ final class ClusterRound {
 
     Optional<RollingUpdate> update = Optional.empty();
     UpdateTurn turn;
+
+    /** Present if the cluster has no pods. */
+    Optional<OneProcess> oneProcess = Optional.empty();
     /** Whether pods stay as they are, although the spec or the operator's release has changed their template. */
     boolean updateWaits;
     /** Whether a Kubernetes object was created or changed in this round. */

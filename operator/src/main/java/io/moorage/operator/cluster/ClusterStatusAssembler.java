@@ -104,7 +104,9 @@ final class ClusterStatusAssembler {
                 .usedBytes(used)
                 .usedPercent(capacity == 0 ? 0 : (int) (100 * used / capacity))
                 .promisedBytes(cluster.getSpec().storage().overcommitPercent() == null ? null : round.promisedBytes)
-                .api(api(cluster, api, round.apiPods, services))
+                .api(round.oneProcess
+                        .map(process -> new ApiStatus(1, 1, process.restUrl(), process.s3Url(), null))
+                        .orElseGet(() -> api(cluster, api, round.apiPods, services)))
                 .tls(round.tls)
                 .nodes(nodes)
                 .groups(assembler.groups(round.plan, groupTasks))

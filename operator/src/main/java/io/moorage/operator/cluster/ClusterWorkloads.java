@@ -50,6 +50,9 @@ final class ClusterWorkloads {
 
     /** Creates, changes and removes objects. Pod templates stay as they are while the update has to wait. */
     void applyResources(ClusterRound round, Context<StorageCluster> context) {
+        if (round.oneProcess.isPresent()) {
+            return;
+        }
         ResourceInputs inputs = new ResourceInputs(
                 environment.image(),
                 round.nodeCount.replicas(),

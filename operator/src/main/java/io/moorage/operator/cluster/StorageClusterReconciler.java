@@ -24,6 +24,7 @@ import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus;
+import io.moorage.crds.StorageClusterStatus.TlsStatus;
 import io.moorage.crds.StorageClusterStatusBuilder;
 import io.moorage.crds.Volume;
 import io.moorage.operator.cluster.certificates.ClusterCertificates;
@@ -38,12 +39,14 @@ import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.OneProcess;
 import io.moorage.operator.keys.KeyTasks;
 import io.moorage.operator.mover.MoverSupervision;
 import io.moorage.operator.mover.Movers;
 import io.moorage.operator.tiering.ColdStoreStatuses;
 import io.moorage.operator.volume.DeletedVolumes;
 import io.moorage.protocol.BuildVersion;
+import io.moorage.protocol.InProcess;
 import io.moorage.protocol.TimeScale;
 import java.time.Duration;
 import java.time.Instant;
@@ -99,12 +102,20 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     private static final Duration BUSY_INTERVAL = Duration.ofSeconds(1);
     private static final Duration IDLE_INTERVAL = TimeScale.pause(Duration.ofSeconds(10));
 
+    /** No node can be lost there, and nothing can be healed. */
+    private static final Duration ONE_PROCESS_IDLE_INTERVAL = Duration.ofSeconds(30);
+
     /**
      * Where the operator runs.
      *
      * @param image of clusters whose spec names none
      */
-    public record OperatorEnvironment(String image, Platform platform) {
+    public record OperatorEnvironment(String image, Platform platform, Optional<OneProcess> oneProcess) {
+        /** For clusters of pods. */
+        public OperatorEnvironment(String image, Platform platform) {
+            this(image, platform, Optional.empty());
+        }
+
         /** Identifies the operator's version and default image. When it changes, pods are updated although their spec is the same. */
         String release() {
             return BuildVersion.CURRENT + " with " + image;
@@ -125,7 +136,8 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     private final ColdStoreStatuses coldTier;
     private final ClusterObserver observer;
     private final ClusterMetrics metrics;
-    private final ClusterInformers informers = new ClusterInformers();
+    private final ClusterInformers informers;
+    private final Optional<OneProcess> oneProcess;
     private final InstantSource clock;
     private final SimpleInboundEventSource<StorageCluster> endedGroupTasks =
             new SimpleInboundEventSource<>("group-work");
@@ -143,6 +155,8 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
             Movers movers,
             DeletedVolumes deletedVolumes,
             InstantSource clock) {
+        this.oneProcess = environment.oneProcess();
+        this.informers = new ClusterInformers(oneProcess.isEmpty());
         this.workloads = new ClusterWorkloads(environment, informers, events);
         this.certificates = certificates;
         this.onDeleted = onDeleted;
@@ -181,7 +195,12 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         Instant now = clock.instant();
         boolean paused = CustomResources.isPaused(cluster);
         List<Pod> pods = informers.get(cluster, Pod.class);
-        CertificateRound tls = reconcileCertificates(cluster, pods, context, now);
+        // One process needs no certificates for its groups. So the first round starts those, and the second one,
+        // meanwhile, makes these.
+        boolean defersCertificates = oneProcess.isPresent() && cluster.getStatus() == null;
+        CertificateRound tls = defersCertificates
+                ? new CertificateRound(new TlsStatus(null, null, null), Optional.empty(), true)
+                : reconcileCertificates(cluster, pods, context, now);
         Map<Boolean, List<Pod>> podsByIsNode = pods.stream()
                 .filter(pod -> !Names.isOf(pod, Names.MOVER))
                 .collect(Collectors.partitioningBy(
@@ -189,7 +208,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         int replicas = informers.get(cluster, StatefulSet.class).stream()
                 .mapToInt(set -> set.getSpec().getReplicas())
                 .max()
-                .orElse(0);
+                .orElse(oneProcess.isPresent() ? 1 : 0);
         ClusterSnapshot snapshot = tls.status() == null
                 ? ClusterObserver.withoutAnswers(cluster, replicas, "the cluster has no certificates yet")
                 : observer.observe(cluster, replicas, podsByIsNode.get(true), now);
@@ -199,6 +218,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         round.nodeRefusal = informers.get(cluster, StatefulSet.class).stream()
                 .flatMap(set -> PodRefusals.ofStatefulSet(set, round.nodePods, context.getClient()).stream())
                 .findFirst();
+        round.oneProcess = oneProcess;
         round.busy = tls.busy();
         tls.problem().ifPresent(problem -> round.report(events, problem.reason(), problem.message()));
         scrubs.reportDamage(cluster, snapshot.nodes());
@@ -208,7 +228,8 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 round.turn = round.turn.finished();
             }
         }
-        assignMover(round, pods);
+        String moverAddress = oneProcess.isPresent() ? InProcess.MOVER : Names.moverAddress(cluster, pods);
+        assignMover(round, moverAddress);
         StorageClusterStatus status = ClusterStatusAssembler.status(
                 round,
                 groupTasks,
@@ -222,13 +243,16 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 paused);
         status = StorageClusterStatusBuilder.builder(status)
                 .coldStores(coldTier.status(cluster, mover.coldSurvey(cluster)))
-                .moverAddress(Names.moverAddress(cluster, pods))
+                .moverAddress(moverAddress)
                 .build();
         if (!paused) {
             status = autoscale(round, status, context.getClient());
         }
         metrics.update(cluster, status, round.promisedBytes, now);
-        Duration next = round.busy || round.keysChange || replicas == 0 ? BUSY_INTERVAL : IDLE_INTERVAL;
+        Duration idle = oneProcess.isPresent() ? ONE_PROCESS_IDLE_INTERVAL : IDLE_INTERVAL;
+        Duration next = defersCertificates
+                ? Duration.ZERO
+                : round.busy || round.keysChange || replicas == 0 ? BUSY_INTERVAL : idle;
         if (status.equals(cluster.getStatus())) {
             return UpdateControl.<StorageCluster>noUpdate().rescheduleAfter(next);
         }
@@ -295,7 +319,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 .ifPresent(replacement -> replaceDisk(round, replacement, context.getClient()));
     }
 
-    private void assignMover(ClusterRound round, List<Pod> pods) {
+    private void assignMover(ClusterRound round, String address) {
         StorageCluster cluster = round.cluster;
         if (round.tls == null || round.snapshot.nodes().isEmpty()) {
             return;
@@ -308,7 +332,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                         cluster,
                         new MoverSupervision.Observed(
                                 round.snapshot,
-                                pods,
+                                address,
                                 informers.get(cluster, Volume.class),
                                 round.areGroupsSettled,
                                 round.isUpdating()),

@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.moorage.client.MoorageClient;
 import io.moorage.crds.StorageCluster;
+import io.moorage.protocol.InProcess;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.util.Collection;
 import java.util.List;
@@ -24,14 +25,26 @@ public final class ClusterClients implements AutoCloseable {
 
     private final Map<ResourceID, MoorageClient> clients = new ConcurrentHashMap<>();
     private final Function<StorageCluster, TlsIdentity> identities;
+    private final boolean isInProcess;
 
     /** @param identities the operator's certificate for a cluster; null for storage nodes without TLS */
     public ClusterClients(Function<StorageCluster, TlsIdentity> identities) {
-        this.identities = identities;
+        this(identities, false);
     }
 
-    /** The client of a cluster, with the storage nodes' current addresses. @param addresses host:port; at least one */
-    public MoorageClient get(StorageCluster cluster, List<String> addresses) {
+    private ClusterClients(Function<StorageCluster, TlsIdentity> identities, boolean isInProcess) {
+        this.identities = identities;
+        this.isInProcess = isInProcess;
+    }
+
+    /** For an operator of {@link OneProcess}, whatever addresses its callers name. */
+    public static ClusterClients inProcess() {
+        return new ClusterClients(cluster -> null, true);
+    }
+
+    /** The client of a cluster, with the storage nodes' current addresses. @param ofPods host:port; at least one */
+    public MoorageClient get(StorageCluster cluster, List<String> ofPods) {
+        List<String> addresses = isInProcess ? List.of(InProcess.NODE) : ofPods;
         MoorageClient client = clients.computeIfAbsent(
                 ResourceID.fromResource(cluster),
                 id -> new MoorageClient(addresses, MAX_UPLOADS, identities.apply(cluster)));
@@ -47,12 +60,14 @@ public final class ClusterClients implements AutoCloseable {
         if (client != null) {
             return client;
         }
-        List<Pod> pods = kubernetes
-                .pods()
-                .inNamespace(cluster.getMetadata().getNamespace())
-                .withLabels(Names.selector(cluster, Names.STORAGE_NODE))
-                .list()
-                .getItems();
+        List<Pod> pods = isInProcess
+                ? List.of()
+                : kubernetes
+                        .pods()
+                        .inNamespace(cluster.getMetadata().getNamespace())
+                        .withLabels(Names.selector(cluster, Names.STORAGE_NODE))
+                        .list()
+                        .getItems();
         int nodes = Math.max(
                 cluster.getSpec().nodes(),
                 cluster.getStatus() == null ? 0 : cluster.getStatus().nodes().size());

@@ -1,7 +1,6 @@
 package io.moorage.operator.mover;
 
 import com.google.protobuf.ByteString;
-import io.fabric8.kubernetes.api.model.Pod;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.crds.StorageCluster;
@@ -9,7 +8,6 @@ import io.moorage.crds.StorageClusterStatus.RebalancingStatus;
 import io.moorage.crds.TierTypes.ColdStore;
 import io.moorage.crds.Volume;
 import io.moorage.operator.common.EventRecorder;
-import io.moorage.operator.common.Names;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ColdSurvey;
@@ -67,7 +65,7 @@ public final class MoverSupervision {
      * @param updating whether storage nodes are being restarted
      */
     public record Observed(
-            ClusterSnapshot snapshot, List<Pod> pods, List<Volume> volumes, boolean settled, boolean updating) {}
+            ClusterSnapshot snapshot, String moverAddress, List<Volume> volumes, boolean settled, boolean updating) {}
 
     private final Movers movers;
     private final Function<StorageCluster, Map<String, String>> formerRoleCertificates;
@@ -108,7 +106,7 @@ public final class MoverSupervision {
             try {
                 JobList jobs = movers.assign(
                         cluster,
-                        Names.moverAddress(cluster, observed.pods),
+                        observed.moverAddress,
                         upkeep,
                         state.hasFormerNodes ? formerRoleCertificates.apply(cluster) : Map.of());
                 state.answer = new Answer(jobs, cluster.getSpec().coldStores());

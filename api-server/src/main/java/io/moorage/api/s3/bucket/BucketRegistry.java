@@ -35,7 +35,7 @@ public final class BucketRegistry {
      * Whether S3 clients may create a bucket of this name (Amazon S3 user guide, "General purpose bucket naming rules").
      * Kubernetes allows no hyphen beside a dot.
      */
-    static boolean isValidName(String name) {
+    public static boolean isValidName(String name) {
         return NAME.matcher(name).matches()
                 && !name.contains("..")
                 && !name.contains("-.")

@@ -1,5 +1,6 @@
 package io.moorage.operator.cluster.certificates;
 
+import com.google.common.net.InetAddresses;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -31,6 +32,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.OneProcess;
 import io.moorage.operator.common.Origin;
 import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -67,6 +69,7 @@ public final class ClusterCertificates implements AutoCloseable {
     private final EventRecorder events;
     private final CertificateMetrics metrics;
     private final OperatorIdentities identities;
+    private final Optional<OneProcess> oneProcess;
 
     /**
      * The state of the certificates after a round.
@@ -78,6 +81,13 @@ public final class ClusterCertificates implements AutoCloseable {
     public record CertificateRound(TlsStatus status, Optional<Explanation> problem, boolean busy) {}
 
     public ClusterCertificates(EventRecorder events, MeterRegistry registry, InstantSource clock) {
+        this(events, registry, clock, Optional.empty());
+    }
+
+    /** @param oneProcess if present, only the API server gets a certificate, because no call inside the cluster uses TLS */
+    public ClusterCertificates(
+            EventRecorder events, MeterRegistry registry, InstantSource clock, Optional<OneProcess> oneProcess) {
+        this.oneProcess = oneProcess;
         this.events = events;
         this.metrics = new CertificateMetrics(registry, clock);
         this.identities = new OperatorIdentities(clock);
@@ -157,7 +167,9 @@ public final class ClusterCertificates implements AutoCloseable {
         }
         Origin.record(cluster, kubernetes);
         plan.news().forEach(news -> events.normal(cluster, news.reason(), news.message()));
-        identities.update(cluster, plan.state().get(), now);
+        if (oneProcess.isEmpty()) {
+            identities.update(cluster, plan.state().get(), now);
+        }
         metrics.update(cluster, certificates);
         boolean touching = touchPods(pods, present, kubernetes, now);
         return new CertificateRound(
@@ -323,7 +335,7 @@ public final class ClusterCertificates implements AutoCloseable {
         return remaining.compareTo(CertificateAuthority.lifetime(certificate).dividedBy(6)) < 0;
     }
 
-    private static Request request(
+    private Request request(
             StorageCluster cluster,
             KubernetesClient kubernetes,
             Optional<Map<String, String>> given,
@@ -352,6 +364,21 @@ public final class ClusterCertificates implements AutoCloseable {
         Stream.of(TlsObject.values())
                 .filter(object -> object.role().isPresent())
                 .forEach(object -> names.put(object, names(object, cluster)));
+        oneProcess.ifPresent(process -> {
+            names.keySet().retainAll(Set.of(TlsObject.API_SERVERS));
+            names.computeIfPresent(
+                    TlsObject.API_SERVERS,
+                    (object, usual) -> Stream.concat(
+                                    usual.stream(),
+                                    process.hosts().stream()
+                                            .map(host -> new GeneralName(
+                                                    InetAddresses.isInetAddress(host)
+                                                            ? GeneralName.iPAddress
+                                                            : GeneralName.dNSName,
+                                                    host)))
+                            .distinct()
+                            .toList());
+        });
         return new Request(
                 new X500Principal("CN=Moorage CA of " + name + "." + namespace),
                 names,

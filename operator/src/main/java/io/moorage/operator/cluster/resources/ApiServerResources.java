@@ -89,6 +89,13 @@ public final class ApiServerResources {
         keys.put("sessions.keys-file", PodTemplates.TLS_DIRECTORY + "/" + SESSION_KEYS);
         keys.put("kubernetes.cluster", cluster.getMetadata().getName());
         keys.put("kubernetes.namespace", cluster.getMetadata().getNamespace());
+        keys.putAll(specSettings(api));
+        return PodTemplates.yaml(keys, "the API servers' configuration");
+    }
+
+    /** The keys of the configuration that follow from the spec alone. */
+    static Map<String, String> specSettings(ApiSpec api) {
+        Map<String, String> keys = new TreeMap<>();
         if (!api.trustedProxies().isEmpty()) {
             keys.put("server.trusted-proxies", String.join(",", api.trustedProxies()));
         }
@@ -106,7 +113,7 @@ public final class ApiServerResources {
                 keys.put("s3.domains", String.join(",", api.s3().domains()));
             }
         }
-        return PodTemplates.yaml(keys, "the API servers' configuration");
+        return keys;
     }
 
     private static void addCacheKeys(ApiSpec.ApiCache cache, Map<String, String> keys) {

@@ -124,6 +124,11 @@ public record ClusterResources(List<HasMetadata> desired, List<HasMetadata> obso
         return new ClusterResources(List.copyOf(desired), List.copyOf(obsolete));
     }
 
+    /** Returns the settings of API servers that a spec asks for, by their keys in the configuration file. */
+    public static Map<String, String> apiSettings(StorageClusterSpec spec) {
+        return ApiServerResources.specSettings(spec.api());
+    }
+
     /** Metadata of an object that Kubernetes deletes together with the StorageCluster, which owns it. */
     public static ObjectMeta metadata(StorageCluster cluster, String component, String name) {
         return new ObjectMetaBuilder()

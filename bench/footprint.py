@@ -1,0 +1,120 @@
+#!/usr/bin/env python3
+"""Measures, by turns, how soon stores keep their first object, and what they need while idle.
+
+Prints a table in Markdown. Needs Linux and Python 3.10; docs/performance.md describes the method.
+"""
+
+import argparse
+import configparser
+import contextlib
+import shutil
+import statistics
+import sys
+import tempfile
+import time
+from collections import defaultdict
+from pathlib import Path
+
+from compare import CHECKOUT, launcher, names, number
+from comparison import BenchError
+from comparison.moorage import Moorage
+from comparison.rows import MIB
+from comparison.single import SINGLE_PEERS, Serve
+from comparison.store import PORTS_PER_STORE, Store
+
+STORES = ("serve", "up-1", "up-3", "other-up-1", "other-up-3", *SINGLE_PEERS)
+COLUMNS = ("first start, s", "restart, s", "idle memory, MiB", "idle CPU, % of a core")
+
+
+class AdminCluster(Moorage):
+    """Uses the key that `moorage up` writes, so that no second command counts as part of the start."""
+
+    def create_user(self) -> tuple[str, str]:
+        credentials = configparser.ConfigParser(interpolation=None)
+        credentials.read(self.directory / "data" / "credentials")
+        return credentials["default"]["aws_access_key_id"], credentials["default"]["aws_secret_access_key"]
+
+
+def create(name: str, directory: Path, port: int, options: argparse.Namespace) -> Store:
+    if name == "serve":
+        return Serve(directory, port, options.moorage)
+    if name in SINGLE_PEERS:
+        return SINGLE_PEERS[name](directory, port, options.tools)
+    program = options.other if name.startswith("other") else options.moorage
+    return AdminCluster(directory, port, name, program, int(name[-1]), {})
+
+
+def time_start(store: Store) -> float:
+    began = time.monotonic()
+    store.start()
+    return time.monotonic() - began
+
+
+def measure_idle(store: Store, options: argparse.Namespace) -> tuple[float, float]:
+    """Returns the resident memory in MiB, and the CPU in percent of a core."""
+    time.sleep(options.settle)
+    before = sum(store.cpu_seconds().values())
+    time.sleep(options.idle)
+    return store.resident_bytes() / MIB, 100 * (sum(store.cpu_seconds().values()) - before) / options.idle
+
+
+def measure(stores: dict[str, Store], options: argparse.Namespace) -> dict[tuple[str, str], list[float]]:
+    figures: dict[tuple[str, str], list[float]] = defaultdict(list)
+    for turn in range(options.turns):
+        for name, store in stores.items():
+            store.directory.mkdir()
+            if turn == 0:
+                store.version()
+                store.require_free_ports()
+            figures[name, COLUMNS[0]].append(time_start(store))
+            store.stop()
+            figures[name, COLUMNS[1]].append(time_start(store))
+            store.require_loopback()
+            if turn == 0 and name in options.idle_stores:
+                figures[name, COLUMNS[2]], figures[name, COLUMNS[3]] = ([it] for it in measure_idle(store, options))
+            store.stop()
+            shutil.rmtree(store.directory)
+            print(name, *(f"{figures[name, it][-1]:.2f}" for it in COLUMNS if figures[name, it]), file=sys.stderr)
+    return figures
+
+
+def cell(values: list[float]) -> str:
+    if len(values) < 2:
+        return "".join(f"{value:.2f}" for value in values)
+    return f"{statistics.median(values):.2f} ({min(values):.2f} to {max(values):.2f})"
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    add = parser.add_argument
+    add("--tools", type=Path, metavar="DIR", help="has the other stores in bin/ (default: the PATH has them)")
+    add("--stores", type=names(STORES), default="serve,minio-1,weed-mini", help=f"of {', '.join(STORES)}")
+    add("--idle-stores", type=names(STORES), default=STORES, help="those whose idle state is measured (default: all)")
+    add("--turns", type=number(int, 1, 100), default=3, help="(default: %(default)s)")
+    add("--settle", type=number(float, 0, 3600), default=60, help="seconds before idling (default: %(default)s)")
+    add("--idle", type=number(float, 1, 3600), default=60, help="seconds of idling (default: %(default)s)")
+    add("--moorage", type=launcher, default=str(CHECKOUT), metavar="PATH", help="installation (default: this checkout)")
+    add("--other", type=launcher, metavar="PATH", help="a second installation, for other-up-*")
+    add("--port-base", type=number(int, 1024, 32000), default=26000, help="first of 700 ports (default: %(default)s)")
+    options = parser.parse_args()
+    if not options.other and any(name.startswith("other") for name in options.stores):
+        parser.error("other-up-1 and other-up-3 need --other")
+    with tempfile.TemporaryDirectory(prefix="moorage-footprint-") as work, contextlib.ExitStack() as running:
+        stores: dict[str, Store] = {}
+        try:
+            for name in options.stores:
+                port = options.port_base + PORTS_PER_STORE * len(stores)
+                stores[name] = create(name, Path(work) / name, port, options)
+                running.callback(stores[name].stop)
+            figures = measure(stores, options)
+        except (BenchError, OSError) as error:
+            print(f"footprint.py: {error}", file=sys.stderr)
+            return 1
+    print(f"| store | {' | '.join(COLUMNS)} |\n|{'---|' * (len(COLUMNS) + 1)}")
+    for name in stores:
+        print(f"| {name} | {' | '.join(cell(figures[name, column]) for column in COLUMNS)} |")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

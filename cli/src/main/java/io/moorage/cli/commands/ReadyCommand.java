@@ -1,0 +1,35 @@
+package io.moorage.cli.commands;
+
+import io.moorage.cli.CliCommand;
+import io.moorage.cli.ExitCode;
+import io.moorage.cli.Failure;
+import io.moorage.cli.rest.ApiRequest;
+import io.moorage.protocol.Reasons;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+import picocli.CommandLine.Command;
+
+@NullMarked
+@Command(
+        name = "ready",
+        description =
+                "Asks once whether the API server is ready, for the health check of a container. The exit code is 0 or 1.")
+public final class ReadyCommand extends CliCommand {
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    @Override
+    protected ExitCode run() throws IOException {
+        try {
+            session.client()
+                    .withoutRetries()
+                    .send(ApiRequest.of("GET", "/storage/health/ready").maxSilence(TIMEOUT));
+        } catch (Failure e) {
+            // Docker reserves other codes.
+            throw Failure.of(ExitCode.FAILED, Reasons.of(e), e);
+        }
+        session.printAnswer(Map.of("ready", true), "ready");
+        return ExitCode.DONE;
+    }
+}

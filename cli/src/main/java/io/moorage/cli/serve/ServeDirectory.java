@@ -1,0 +1,107 @@
+package io.moorage.cli.serve;
+
+import io.moorage.cli.ExitCode;
+import io.moorage.cli.Failure;
+import io.moorage.cli.cluster.ClusterDirectory;
+import io.moorage.cli.cluster.ClusterFile;
+import io.moorage.cli.cluster.LocalCluster;
+import io.moorage.localkubernetes.controllers.VolumeClaims;
+import io.moorage.localkubernetes.server.PrivateFiles;
+import io.moorage.protocol.Reasons;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/** Checks and prepares the directory and the ports of {@code moorage serve}. {@link ClusterDirectory} describes the files. */
+final class ServeDirectory {
+    /** By these, libraries unpack their native code somewhere else than in /tmp, which a container may be unable to write. */
+    private static final List<String> TEMPORARY_DIRECTORY_PROPERTIES = List.of(
+            "java.io.tmpdir",
+            "jna.tmpdir",
+            "ZstdTempFolder",
+            "io.netty.native.workdir",
+            "org.conscrypt.native.workdir");
+
+    private ServeDirectory() {}
+
+    /** @throws Failure if the directory is in use or holds something else, or a port is taken; then nothing is written */
+    static Closeable lock(ServeSettings settings) throws IOException {
+        Path directory = settings.directory();
+        try {
+            ClusterDirectory.checkUsable(directory);
+            Optional<LocalCluster> present = LocalCluster.find(directory);
+            if (present.filter(cluster -> !cluster.isOneProcess()).isPresent()) {
+                throw Failure.of(
+                        ExitCode.CONFLICT,
+                        directory
+                                + " holds a cluster of `moorage up`; name another directory, as in `moorage serve DIR`");
+            }
+            if (present.isEmpty()) {
+                checkPorts(settings);
+            }
+            return ClusterDirectory.lock(directory);
+        } catch (FileSystemException e) {
+            throw Failure.of(
+                    ExitCode.FAILED,
+                    directory + " cannot be used: " + Reasons.of(e)
+                            + "; mount a volume there that this user id may write, or name another directory",
+                    e);
+        }
+    }
+
+    /** Records this process in the locked directory. */
+    static LocalCluster prepare(ServeSettings settings) throws IOException {
+        checkPorts(settings);
+        LocalCluster cluster = LocalCluster.serve(
+                settings.directory(),
+                ClusterFile.ofServe(
+                        settings.localHost(),
+                        settings.port(),
+                        settings.tls(),
+                        settings.tlsDirectory()
+                                .map(own -> own.resolve("tls.crt").toString())
+                                .orElse(null)));
+        Path temporary = settings.directory().resolve("tmp");
+        // A killed process leaves its libraries behind.
+        VolumeClaims.deleteTree(temporary);
+        for (Path directory : List.of(temporary, settings.directory().resolve("data"))) {
+            PrivateFiles.createDirectory(directory);
+        }
+        if (!Files.isWritable(Path.of(System.getProperty("java.io.tmpdir")))) {
+            TEMPORARY_DIRECTORY_PROPERTIES.forEach(property -> System.setProperty(property, temporary.toString()));
+        }
+        return cluster;
+    }
+
+    private static void checkPorts(ServeSettings settings) {
+        checkPort(settings.address(), settings.port(), "--port (MOORAGE_PORT)");
+        checkPort(settings.address(), settings.s3Port(), "--s3-port (MOORAGE_S3_PORT)");
+        if (settings.kubernetesPort().orElse(0) != 0) {
+            checkPort(
+                    InetAddress.getLoopbackAddress(),
+                    settings.kubernetesPort().getAsInt(),
+                    "--kubernetes-port (MOORAGE_KUBERNETES_PORT)");
+        }
+    }
+
+    /** Binds without listening, so that no probe takes this socket for the server. */
+    private static void checkPort(InetAddress address, int port, String setting) {
+        try (Socket socket = new Socket()) {
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(address, port));
+        } catch (IOException e) {
+            throw Failure.of(
+                    ExitCode.CONFLICT,
+                    "cannot listen on port " + port + " of " + address.getHostAddress() + ": " + Reasons.of(e)
+                            + "; choose another " + setting + " or --address, or stop the program that has the port",
+                    e);
+        }
+    }
+}

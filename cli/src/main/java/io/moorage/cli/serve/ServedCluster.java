@@ -1,0 +1,326 @@
+package io.moorage.cli.serve;
+
+import ch.qos.logback.classic.Level;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.base.Suppliers;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.moorage.api.ClusterApiServer;
+import io.moorage.api.config.ApiConfig;
+import io.moorage.api.http.AuditLog;
+import io.moorage.api.kubernetes.KubernetesConnection;
+import io.moorage.cli.ExitCode;
+import io.moorage.cli.Failure;
+import io.moorage.cli.Session;
+import io.moorage.cli.cluster.ClusterDirectory;
+import io.moorage.cli.cluster.LocalCluster;
+import io.moorage.cli.cluster.Supervisor;
+import io.moorage.cli.rest.AccessKey;
+import io.moorage.client.MoorageClient;
+import io.moorage.client.form.ClusterKeys;
+import io.moorage.localkubernetes.LocalKubernetes;
+import io.moorage.mover.Mover;
+import io.moorage.node.StorageNode;
+import io.moorage.node.kv.RocksLibrary;
+import io.moorage.operator.MoorageOperator;
+import io.moorage.operator.common.OneProcess;
+import io.moorage.protocol.BuildVersion;
+import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.GroupId;
+import io.moorage.protocol.InProcess;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.ServerRuntime;
+import io.moorage.protocol.config.ConfigException;
+import io.moorage.protocol.v1.ReplicaState;
+import io.moorage.protocol.v1.Role;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The parts of {@code moorage serve}, and the order in which they start:
+ *
+ * <ol>
+ *   <li>The local Kubernetes opens its store, and {@link DeclaredResources} writes the settings into it.
+ *   <li>The storage node and the API server start side by side. The operator and the mover start with them only if the user, a bucket or
+ *       the certificate waits for the operator.
+ *   <li>When those exist and the groups have leaders, the API server opens its ports. So any answer means that the server is ready.
+ *   <li>The operator, the mover and the port of Kubernetes follow, a moment later: their start would delay the first requests.
+ * </ol>
+ *
+ * <p>No step depends on a clean stop: the resources and the Raft log are synced before anything is acknowledged.
+ */
+public final class ServedCluster {
+    /** System property: true in the container image. */
+    public static final String IN_IMAGE = "moorage.image";
+
+    private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
+    private static final long POLL_INTERVAL_MS = 10;
+    private static final long BACKGROUND_DELAY_MS = 1000;
+
+    /** Container runtimes kill a process 10 s after SIGTERM. */
+    private static final long STOP_TIMEOUT_MS = 4000;
+
+    private final ServeSettings settings;
+    private final LocalCluster cluster;
+    private final ExecutorService threads = Executors.newCachedThreadPool(DaemonThreads.named("start"));
+    private final CompletableFuture<SecretFiles> secrets = new CompletableFuture<>();
+    private final CompletableFuture<ClusterApiServer> api = new CompletableFuture<>();
+    private final CompletableFuture<StorageNode> node = new CompletableFuture<>();
+    private final CompletableFuture<MoorageOperator> operator = new CompletableFuture<>();
+    private final CompletableFuture<Mover> mover = new CompletableFuture<>();
+    private final LocalKubernetes kubernetes;
+    private final DeclaredResources declared;
+    private final Supplier<KubernetesClient> client;
+    private final PartConfigs configs;
+    private boolean hasStartedOperator;
+    private volatile boolean isStopping;
+    private volatile ClusterKeys encryptionKeys = ClusterKeys.NONE;
+
+    private ServedCluster(ServeSettings settings, LocalCluster cluster) throws IOException {
+        this.settings = settings;
+        this.cluster = cluster;
+        threads.execute(this::loadRocksDb);
+        kubernetes = LocalKubernetes.open(settings.directory(), (resources, claims, wakeUp) -> {
+            secrets.complete(new SecretFiles(resources, cluster));
+            return secrets.join();
+        });
+        client = Suppliers.memoize(kubernetes::newClient);
+        configs = new PartConfigs(settings, () -> client.get().getKubernetesSerialization());
+        kubernetes.resources().restrict(new OneProcessLimits(configs));
+        declared = new DeclaredResources(kubernetes.resources(), settings);
+    }
+
+    /**
+     * Serves until a signal ends the process.
+     *
+     * @param options by their names, with the dashes
+     * @throws Failure if a setting is invalid, or the directory or a port cannot be used
+     */
+    public static void run(Session session, Path directory, Map<String, String> options)
+            throws IOException, InterruptedException {
+        ServeLogging.install();
+        ServerRuntime.configure();
+        ServeSettings settings = ServeSettings.parse(directory, options, session.environment());
+        try (Closeable lock = ServeDirectory.lock(settings)) {
+            boolean hadKey = Files.exists(ClusterDirectory.credentials(directory));
+            LocalCluster cluster = ServeDirectory.prepare(settings);
+            ServeLogging.open(cluster.supervisor().logFile());
+            ServedCluster served = new ServedCluster(settings, cluster);
+            AccessKey key = served.start();
+            Runtime.getRuntime().addShutdownHook(new Thread(served::stop, "stop"));
+            ServeSummary.print(
+                    session, settings, cluster, key, !hadKey && settings.key().isEmpty());
+            served.startBackground();
+            Thread.currentThread().join();
+        }
+    }
+
+    private void loadRocksDb() {
+        try {
+            RocksLibrary.load(settings.directory().resolve("tmp"));
+        } catch (IOException e) {
+            log().debug("the storage node will try again", e);
+        }
+    }
+
+    /** Not a constant, because loggers must not be created before {@link ServeLogging#install}. */
+    private static Logger log() {
+        return LoggerFactory.getLogger(ServedCluster.class);
+    }
+
+    /** Returns the key of the user admin when the API server listens. */
+    private AccessKey start() throws InterruptedException {
+        declared.apply();
+        ObjectNode stored = declared.find("storageclusters", LocalCluster.NAME).orElseThrow();
+        Map<String, String> nodeSettings = new HashMap<>();
+        stored.at("/spec/config")
+                .properties()
+                .forEach(key -> nodeSettings.put(key.getKey(), key.getValue().asText()));
+        start(node, () -> StorageNode.start(configs.ofNode(nodeSettings)));
+        if (findPending().isPresent()) {
+            startOperator();
+        }
+        try {
+            ApiConfig config = configs.ofApiServer(configs.spec(stored));
+            ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME))
+                    .setLevel(Level.toLevel(config.log().level()));
+            AuditLog.configure(config.audit());
+            MoorageClient nodes = new MoorageClient(
+                    List.of(InProcess.NODE), config.limits().concurrentUploads(), null, PartConfigs.readPieces());
+            nodes.setClusterKeys(() -> encryptionKeys);
+            if (settings.tls()) {
+                awaitOperator();
+            }
+            ClusterApiServer server = new ClusterApiServer(
+                    config,
+                    new KubernetesConnection(client.get(), DeclaredResources.NAMESPACE, LocalCluster.NAME, true),
+                    nodes,
+                    null);
+            server.export(join(node).metrics());
+            awaitOperator();
+            secrets.join().onNewKeys(() -> encryptionKeys = config.readEncryptionKeys());
+            encryptionKeys = config.readEncryptionKeys();
+            AccessKey key = secrets.join().adminKey().orElseThrow();
+            List<String> buckets =
+                    settings.buckets().stream().map(BucketSetting::name).toList();
+            await(() -> findLeaderless(nodes));
+            await(() -> server.knows(key.id(), buckets)
+                    ? Optional.empty()
+                    : Optional.of("the API server does not know the user or a bucket"));
+            server.start();
+            api.complete(server);
+            log().info(
+                            "Moorage {} on Java {} serves {}",
+                            BuildVersion.CURRENT,
+                            Runtime.version(),
+                            settings.directory());
+            return key;
+        } catch (ConfigException e) {
+            throw Failure.of(ExitCode.USAGE, Reasons.of(e), e);
+        }
+    }
+
+    private Optional<String> findPending() {
+        boolean needsOwnCertificate = settings.tls() && settings.tlsDirectory().isEmpty();
+        List<String> hosts = Stream.concat(
+                        settings.tlsNames().stream(),
+                        Stream.concat(Stream.of("localhost"), settings.s3Domains().stream()))
+                .toList();
+        return declared.findPending()
+                .or(() -> declared.find("secrets", DeclaredResources.ADMIN).isPresent()
+                        ? Optional.empty()
+                        : Optional.of("the user admin has no Secret"))
+                .or(() -> secrets.join().hasApiSecrets(needsOwnCertificate ? hosts : List.of())
+                        ? Optional.empty()
+                        : Optional.of("the operator has not issued the certificate"));
+    }
+
+    private void awaitOperator() throws InterruptedException {
+        await(this::findPending);
+        secrets.join().reconcile();
+    }
+
+    /** A replica that is locked or has failed gets no leader by waiting. Its volumes report that, and the others are served. */
+    private static Optional<String> findLeaderless(MoorageClient nodes) {
+        return nodes.admin().describe(READY_TIMEOUT).stream()
+                .flatMap(report -> report.replicas().stream())
+                .filter(replica -> replica.getState() == ReplicaState.REPLICA_STATE_READY
+                        || replica.getState() == ReplicaState.REPLICA_STATE_CATCHING_UP)
+                .filter(replica -> replica.getRole() != Role.ROLE_LEADER)
+                .findFirst()
+                .map(replica -> "group " + GroupId.uuid(replica.getGroupId()) + " has no leader");
+    }
+
+    /** @param obstacle returns empty when the wait may end */
+    private void await(Supplier<Optional<String>> obstacle) throws InterruptedException {
+        long deadline = System.nanoTime() + READY_TIMEOUT.toNanos();
+        for (Optional<String> found = obstacle.get(); found.isPresent(); found = obstacle.get()) {
+            Stream.of(node, operator, mover)
+                    .filter(CompletableFuture::isCompletedExceptionally)
+                    .forEach(ServedCluster::join);
+            if (System.nanoTime() > deadline) {
+                throw Failure.of(
+                        ExitCode.UNAVAILABLE,
+                        found.get() + "; see " + cluster.supervisor().logFile());
+            }
+            Thread.sleep(POLL_INTERVAL_MS);
+        }
+    }
+
+    private void startOperator() {
+        hasStartedOperator = true;
+        start(mover, () -> Mover.startInProcess(new SimpleMeterRegistry()));
+        start(operator, () -> {
+            MoorageOperator started = new MoorageOperator(
+                    client.get(),
+                    Supervisor.operatorConfig(),
+                    new SimpleMeterRegistry(),
+                    true,
+                    Optional.of(new OneProcess(
+                            settings.url(settings.port()), settings.url(settings.s3Port()), settings.tlsNames())));
+            join(node);
+            started.start();
+            return started;
+        });
+    }
+
+    private void startBackground() throws IOException, InterruptedException {
+        Thread.sleep(BACKGROUND_DELAY_MS);
+        if (isStopping) {
+            return;
+        }
+        if (!hasStartedOperator) {
+            startOperator();
+        }
+        if (settings.kubernetesPort().isPresent()) {
+            kubernetes.listen(settings.kubernetesPort().getAsInt());
+        }
+        join(mover);
+        join(operator);
+    }
+
+    private <T> void start(CompletableFuture<T> part, Callable<T> start) {
+        threads.execute(() -> {
+            try {
+                part.complete(start.call());
+            } catch (Exception | Error e) {
+                part.completeExceptionally(e);
+            }
+        });
+    }
+
+    private static <T> T join(CompletableFuture<T> part) {
+        try {
+            return part.join();
+        } catch (CompletionException e) {
+            Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+            throw Failure.of(
+                    cause instanceof ConfigException ? ExitCode.USAGE : ExitCode.FAILED, Reasons.of(cause), cause);
+        }
+    }
+
+    /** Lets running requests finish, flushes the replicas, and ends the process. Jobs that are cut short resume at the next start. */
+    private void stop() {
+        isStopping = true;
+        log().info("stopping");
+        CompletableFuture<Void> callers = CompletableFuture.allOf(close(api), close(operator), close(mover));
+        callers.completeOnTimeout(null, STOP_TIMEOUT_MS * 2 / 3, TimeUnit.MILLISECONDS)
+                .thenCompose(closed -> close(node))
+                .completeOnTimeout(null, STOP_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .join();
+        // The JVM would report the signal, which container runtimes show as a failure.
+        Runtime.getRuntime().halt(0);
+    }
+
+    private CompletableFuture<Void> close(CompletableFuture<? extends AutoCloseable> part) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        if (part.isDone()) {
+                            part.join().close();
+                        }
+                    } catch (Exception e) {
+                        log().warn("a part did not stop cleanly", e);
+                    }
+                },
+                threads);
+    }
+}

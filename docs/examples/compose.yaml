@@ -1,0 +1,23 @@
+services:
+  moorage:
+    image: moorage:dev
+    command: serve /data
+    environment:
+      MOORAGE_ACCESS_KEY: app
+      MOORAGE_SECRET_KEY: ${MOORAGE_SECRET_KEY:?choose one of 8 or more characters}
+      MOORAGE_BUCKETS: uploads,assets:public,backups:versioning
+      MOORAGE_ALLOW_HTTP: "true"
+    ports:
+      - 127.0.0.1:9000:9000 # S3
+      - 127.0.0.1:8000:8000 # REST and the console
+    volumes:
+      - moorage:/data
+    read_only: true
+    mem_limit: 512m
+    healthcheck:
+      test: [CMD, java, -cp, "@/app/class-path", io.moorage.cli.ImageCommand, ready]
+      interval: 30s
+      start_period: 30s
+      start_interval: 2s
+volumes:
+  moorage:
