@@ -81,7 +81,11 @@ def scattered(pattern: str) -> Callable[[Work], float]:
             fio(work, "write", "1M", 1)
             settle()
         limits = (f"--runtime={work.random_seconds}", f"--io_size={work.file_bytes // 16}")
-        return fio(work, pattern, "4k", 1, *limits)["iops"]
+        rate = fio(work, pattern, "4k", 1, *limits)["iops"]
+        if pattern == "randwrite":
+            # Its compaction would begin some seconds later, in another row.
+            (work.directory / "of1.0.0").unlink()
+        return rate
 
     return measure
 
