@@ -62,7 +62,7 @@ class BulkFrameTest {
     @ParameterizedTest
     @CsvSource({
         "99, 0, 0, unknown type 99",
-        "3, 8388609, 0, 8388609 bytes",
+        "3, 16777217, 0, 16777217 bytes",
         "3, 0, 2097153, 2097153 bytes",
         "3, 0, -1, 4294967295 bytes"
     })
