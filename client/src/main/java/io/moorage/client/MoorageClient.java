@@ -93,6 +93,11 @@ public final class MoorageClient implements AutoCloseable {
         return new StoredReader(volume, 0, directory, channels);
     }
 
+    /** Keeps small calls on HTTP/2. Each costs more there, but no further connection has to be kept alive. To be called first. */
+    public void expectFewCalls() {
+        channels.expectFewCalls();
+    }
+
     public CallCounts callCounts() {
         return channels.callCounts();
     }

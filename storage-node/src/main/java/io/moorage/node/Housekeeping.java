@@ -35,9 +35,12 @@ final class Housekeeping implements AutoCloseable {
     private static final long SLOW_ROUND_MS =
             TimeScale.pause(Duration.ofSeconds(5)).toMillis();
 
-    /** Pause between the runs of a job while the node is idle; and that of a node without peers. */
-    private static final long IDLE_MS = TimeScale.pause(Duration.ofSeconds(2)).toMillis();
+    /** Pauses between the runs of a job while the node is idle; the last is that of a node without peers. */
+    private static final long PEERS_IDLE_MS =
+            TimeScale.pause(Duration.ofSeconds(3)).toMillis();
 
+    private static final long COMMANDS_IDLE_MS =
+            TimeScale.pause(Duration.ofSeconds(10)).toMillis();
     private static final long SOLE_IDLE_MS = 10_000;
 
     private interface Job {
@@ -69,11 +72,14 @@ final class Housekeeping implements AutoCloseable {
     void start() {
         raft.onActivity(jobs::wake);
         if (!config.network().isInProcess()) {
-            everyMillis(1000, "reconnecting to other nodes", peers::reconnect);
-            everyMillis(1000, "looking up the addresses of other nodes", raft::checkPeerAddresses);
-            everyMillis(SLOW_ROUND_MS, "checking for superseded groups", raft::checkSupersession);
+            forPeers(1000, "reconnecting to other nodes", peers::reconnect);
+            forPeers(1000, "looking up the addresses of other nodes", raft::checkPeerAddresses);
+            add(SLOW_ROUND_MS, 3 * SLOW_ROUND_MS, "checking for superseded groups", raft::checkSupersession);
         }
-        forPeers(LeaderWatch.PERIOD_MS, "watching leaders", raft.leaderWatch()::run);
+        long idleWatchMs = config.network().isInProcess()
+                ? SOLE_IDLE_MS
+                : raft.leaderWatch().idlePeriodMs();
+        add(LeaderWatch.PERIOD_MS, idleWatchMs, "watching leaders", this::watchLeaders);
         forPeers(1000, "checking free space and failed replicas", this::checkReplicas);
         forPeers(500, "asking for the keys of locked replicas", raft.encrypted()::maintain);
         forPeers(1000, "downloading missing extents", this::repair);
@@ -89,6 +95,14 @@ final class Housekeeping implements AutoCloseable {
         VolumeSteps steps = new VolumeSteps(raft, space, scheduler);
         forCommands(100, "continuing clones and restores", () -> forEachLedGroup(steps::run));
         everyMillis(60_000, "comparing states", () -> forEachLedGroup(this::verifyState));
+    }
+
+    /** Also wakes the other jobs of a follower, and those of a new leader. */
+    private void watchLeaders() {
+        LeaderWatch watch = raft.leaderWatch();
+        if (watch.run(jobs.isIdle() ? watch.idlePeriodMs() : LeaderWatch.PERIOD_MS)) {
+            jobs.wake();
+        }
     }
 
     private void checkReplicas() throws IOException {
@@ -209,14 +223,14 @@ final class Housekeeping implements AutoCloseable {
         add(millis, millis, name, job);
     }
 
-    /** For work that follows from commands which this node proposes. Only after an election can it be late. */
+    /** For work that follows from commands which this node proposes. */
     private void forCommands(long millis, String name, Job job) {
-        add(millis, Math.max(millis, config.network().isInProcess() ? SOLE_IDLE_MS : IDLE_MS), name, job);
+        add(millis, Math.max(millis, config.network().isInProcess() ? SOLE_IDLE_MS : COMMANDS_IDLE_MS), name, job);
     }
 
     /** For work that other nodes can cause at any time, if there are any. */
     private void forPeers(long millis, String name, Job job) {
-        add(millis, config.network().isInProcess() ? Math.max(millis, SOLE_IDLE_MS) : millis, name, job);
+        add(millis, Math.max(millis, config.network().isInProcess() ? SOLE_IDLE_MS : PEERS_IDLE_MS), name, job);
     }
 
     private void add(long activeMs, long idleMs, String name, Job job) {

@@ -49,6 +49,10 @@ final class PeriodicJobs {
         }
     }
 
+    boolean isIdle() {
+        return clockMs.getAsLong() - lastActivityMs > IDLE_AFTER_MS;
+    }
+
     private final class Schedule {
         private final long activeMs;
         private final long idleMs;
@@ -75,10 +79,6 @@ final class PeriodicJobs {
                 isSleeping = isIdle();
             }
             plan(isSleeping ? idleMs : activeMs);
-        }
-
-        private boolean isIdle() {
-            return clockMs.getAsLong() - lastActivityMs > IDLE_AFTER_MS;
         }
 
         synchronized void wake() {

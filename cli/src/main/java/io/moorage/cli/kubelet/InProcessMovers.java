@@ -102,6 +102,14 @@ final class InProcessMovers implements AutoCloseable {
         return false;
     }
 
+    /** Returns the number of movers that have started. */
+    long running() {
+        return attempts.values().stream()
+                .map(Attempt::started)
+                .filter(started -> started.isDone() && !started.isCompletedExceptionally())
+                .count();
+    }
+
     private boolean isRetryDue(Attempt attempt) {
         return attempt.started().isCompletedExceptionally()
                 && clock.instant()

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -54,6 +55,9 @@ public final class Kubelet implements PodRunner {
     private static final Duration FAST_RESTART = Duration.ofMinutes(2);
 
     private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
+    /** Between rounds while all pods are ready. A round reads ten files for each pod. */
+    private static final Duration SETTLED_INTERVAL = Duration.ofSeconds(10);
+
     private static final int ORPHAN_GRACE_SECONDS = 30;
     private static final int LOG_LINES_IN_MESSAGES = 3;
 
@@ -75,6 +79,14 @@ public final class Kubelet implements PodRunner {
     private final Map<String, Instant> terminating = new HashMap<>();
 
     private boolean hasStartingPods;
+
+    /** The processes of the ready pods, as of the last round. */
+    private final List<ProcessHandle> readyProcesses = new ArrayList<>();
+
+    /** Whether the last round left nothing to do. */
+    private boolean isSettled;
+
+    private long lastRoundNanos;
 
     /**
      * Settings that all processes share.
@@ -130,7 +142,20 @@ public final class Kubelet implements PodRunner {
     }
 
     @Override
+    public void poll() {
+        if (!isSettled
+                || System.nanoTime() - lastRoundNanos >= SETTLED_INTERVAL.toNanos()
+                || probes.isAnyFailing()
+                || !readyProcesses.stream().allMatch(ProcessHandle::isAlive)) {
+            reconcile();
+        }
+    }
+
+    @Override
     public void reconcile() {
+        isSettled = false;
+        lastRoundNanos = System.nanoTime();
+        readyProcesses.clear();
         Set<String> processes = new HashSet<>();
         Set<Integer> probedPorts = new HashSet<>();
         hasStartingPods = false;
@@ -148,6 +173,7 @@ public final class Kubelet implements PodRunner {
         }
         probes.forgetAllBut(probedPorts);
         terminateOrphans(processes);
+        isSettled = terminating.isEmpty() && readyProcesses.size() + movers.running() == processes.size();
     }
 
     private void reconcile(ObjectNode pod, Set<Integer> probedPorts) throws IOException {
@@ -203,6 +229,9 @@ public final class Kubelet implements PodRunner {
             boolean ready = probes.isReady(program.get(), healthPort, wasReady(pod, record.get()));
             hasStartingPods |= !ready;
             status.running(pod, record.get(), ready);
+            if (ready) {
+                process.handle().ifPresent(readyProcesses::add);
+            }
         } else {
             probes.forget(program.get(), healthPort);
             start(pod, program.get(), slot.getAsInt(), address(port), process, record.orElse(null));

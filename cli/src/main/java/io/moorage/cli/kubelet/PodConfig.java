@@ -66,6 +66,8 @@ final class PodConfig {
         if (program == PodProgram.STORAGE_NODE) {
             config.withObject("/node").put("name", KubernetesObjects.name(pod));
             config.withObject("/storage").put("directory", dataDirectory(pod).toString());
+            // Heartbeats come twice in this time, and are most of what an idle cluster costs.
+            config.withObject("/raft").putIfAbsent("election-timeout", TextNode.valueOf("3s"));
             config.withObject("/network")
                     .put("host", HOST)
                     .put("bind", HOST)

@@ -31,8 +31,8 @@ final class ReadinessProbes implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** While the probes of a pod succeed. The kubelet notices the end of its process without one. */
-    private static final long HEALTHY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** While the probes of a pod succeed: in each of the kubelet's rounds. It notices the end of a process without one. */
+    private static final long HEALTHY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(8);
 
     /** While a pod is not ready. */
     private static final long UNREADY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -84,6 +84,18 @@ final class ReadinessProbes implements AutoCloseable {
             }
             return state.ready;
         }
+    }
+
+    /** Whether the last probe of any pod has failed. */
+    boolean isAnyFailing() {
+        for (State state : states.values()) {
+            synchronized (state) {
+                if (state.failures > 0) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     /** Discards the results of a process that ended. */

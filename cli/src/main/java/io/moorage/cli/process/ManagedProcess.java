@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -84,6 +85,12 @@ public final class ManagedProcess {
     public OptionalLong pid() throws IOException {
         OptionalLong pid = recorded();
         return pid.isPresent() && ProcessStamp.isEnding(pid.getAsLong()) ? OptionalLong.empty() : pid;
+    }
+
+    /** Empty unless the process is running. */
+    public Optional<ProcessHandle> handle() throws IOException {
+        OptionalLong pid = pid();
+        return pid.isPresent() ? ProcessHandle.of(pid.getAsLong()) : Optional.empty();
     }
 
     /** Returns the pid in the pid file, if that process still exists. */
@@ -163,11 +170,7 @@ public final class ManagedProcess {
 
     /** Sends TERM, INT or KILL to the process, if it is running. */
     public void signal(String signal) throws IOException {
-        OptionalLong pid = pid();
-        if (pid.isEmpty()) {
-            return;
-        }
-        ProcessHandle handle = ProcessHandle.of(pid.getAsLong()).orElse(null);
+        ProcessHandle handle = handle().orElse(null);
         if (handle == null) {
             return;
         }

@@ -1,5 +1,6 @@
 package io.moorage.client.rpc;
 
+import io.grpc.Channel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.moorage.protocol.DaemonThreads;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -219,18 +221,23 @@ final class NodeCalls implements AutoCloseable {
         private long nextId = 1;
         private State state = State.IDLE;
 
-        private final BulkChannel channel;
+        private final Optional<BulkChannel> bulk;
         private final boolean isOnBulkConnection;
         private volatile boolean isReplaced;
 
         Stream(String address) {
-            channel = channels.conversation(address);
-            isOnBulkConnection = channel.hasBulkConnection();
+            bulk = channels.conversation(address);
+            isOnBulkConnection = hasBulkConnection();
+            Channel channel = bulk.isPresent() ? bulk.get() : channels.to(address);
             StoreServiceGrpc.newStub(channel).withOnReadyThreshold(BUFFER_BYTES).converse(this);
         }
 
+        private boolean hasBulkConnection() {
+            return bulk.isPresent() && bulk.get().hasBulkConnection();
+        }
+
         synchronized boolean isOutdated() {
-            return state == State.BROKEN || (!isOnBulkConnection && channel.hasBulkConnection());
+            return state == State.BROKEN || (!isOnBulkConnection && hasBulkConnection());
         }
 
         void replace() {

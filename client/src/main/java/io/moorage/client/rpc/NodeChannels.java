@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * gRPC connections to storage nodes, opened at first use. Each node has one for calls and one for bulk data, so that a
- * call never waits behind megabytes. Thread-safe.
+ * Connections to storage nodes, opened at first use. Calls and extents never share one, so that a call never waits behind
+ * megabytes. Thread-safe.
  */
 public final class NodeChannels implements AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = 16 << 20;
@@ -37,6 +37,7 @@ public final class NodeChannels implements AutoCloseable {
     private final ReplicaOrder replicaOrder = new ReplicaOrder();
     private final ColdTier coldTier = new ColdTier();
     private final CallCounts callCounts = new CallCounts();
+    private volatile boolean hasFewCalls;
     private volatile Supplier<ClusterKeys> clusterKeys = () -> ClusterKeys.NONE;
     private volatile Optional<ExtentCache> extentCache = Optional.empty();
 
@@ -55,9 +56,16 @@ public final class NodeChannels implements AutoCloseable {
         return channels.computeIfAbsent(address, this::open);
     }
 
-    /** Returns the connection for {@link NodeCalls}. @param address host:port */
-    BulkChannel conversation(String address) {
-        return conversations.computeIfAbsent(address, key -> new BulkChannel(to(key), identity));
+    /** Returns the connection for {@link NodeCalls}; empty if they use that of {@link #to}. @param address host:port */
+    Optional<BulkChannel> conversation(String address) {
+        return hasFewCalls
+                ? Optional.empty()
+                : Optional.of(conversations.computeIfAbsent(address, key -> new BulkChannel(to(key), identity)));
+    }
+
+    /** See {@link io.moorage.client.MoorageClient#expectFewCalls}. */
+    public void expectFewCalls() {
+        hasFewCalls = true;
     }
 
     /** Returns the connection for extents. @param address host:port */

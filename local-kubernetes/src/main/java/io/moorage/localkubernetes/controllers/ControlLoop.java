@@ -84,7 +84,7 @@ public final class ControlLoop implements AutoCloseable {
                 lastRound = System.nanoTime();
                 controllers.forEach(ControlLoop::run);
             } else {
-                run(pods::reconcile);
+                run(pods::poll);
             }
         }
     }

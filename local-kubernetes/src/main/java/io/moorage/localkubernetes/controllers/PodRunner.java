@@ -22,6 +22,11 @@ public interface PodRunner extends AutoCloseable {
     /** Starts, stops and probes pods as needed. Must return quickly: it delays all controllers. */
     void reconcile();
 
+    /** Called instead of {@link #reconcile} when {@link #interval} has passed and no resource has changed. */
+    default void poll() {
+        reconcile();
+    }
+
     /** Returns how soon the control loop must call again if no resource changes. */
     Duration interval();
 

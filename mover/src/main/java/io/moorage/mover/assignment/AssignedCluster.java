@@ -79,6 +79,7 @@ public final class AssignedCluster implements AutoCloseable {
     public static AssignedCluster connect(
             List<String> nodes, @Nullable TlsIdentity identity, StoreLocations stores, InstantSource clock) {
         MoorageClient client = new MoorageClient(nodes, MAX_UPLOADS, identity, READ_PIECES);
+        client.expectFewCalls();
         AssignedCluster cluster = new AssignedCluster(client, stores, clock);
         client.coldTier().connect(new ColdTargets(cluster::findColdStore));
         return cluster;

@@ -45,9 +45,11 @@ public final class ClusterClients implements AutoCloseable {
     /** The client of a cluster, with the storage nodes' current addresses. @param ofPods host:port; at least one */
     public MoorageClient get(StorageCluster cluster, List<String> ofPods) {
         List<String> addresses = isInProcess ? List.of(InProcess.NODE) : ofPods;
-        MoorageClient client = clients.computeIfAbsent(
-                ResourceID.fromResource(cluster),
-                id -> new MoorageClient(addresses, MAX_UPLOADS, identities.apply(cluster)));
+        MoorageClient client = clients.computeIfAbsent(ResourceID.fromResource(cluster), id -> {
+            MoorageClient created = new MoorageClient(addresses, MAX_UPLOADS, identities.apply(cluster));
+            created.expectFewCalls();
+            return created;
+        });
         if (!client.admin().addresses().equals(addresses)) {
             client.admin().setAddresses(addresses);
         }

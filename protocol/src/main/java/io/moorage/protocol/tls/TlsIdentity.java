@@ -8,6 +8,7 @@ import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.grpc.util.AdvancedTlsX509TrustManager.Verification;
 import io.grpc.util.CertificateUtils;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.TimeScale;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.UserText;
 import java.io.ByteArrayInputStream;
@@ -21,6 +22,7 @@ import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -50,7 +52,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code ca.crt}: one or more trusted CAs. Only needed to check certificates of others
  * </ul>
  *
- * <p>The files are read again every {@value #POLL_SECONDS} s. New connections use what was read last; existing ones stay
+ * <p>The files are read again every 5 s. New connections use what was read last; existing ones stay
  * as they are. Files that cannot be used, such as a new certificate whose key is not written yet, leave the previous
  * state in force. Thread-safe.
  *
@@ -59,7 +61,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class TlsIdentity implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsIdentity.class);
-    private static final int POLL_SECONDS = 2;
+    private static final long POLL_MS = TimeScale.pause(Duration.ofSeconds(5)).toMillis();
     /** The version of TLS between the parts of a storage cluster. */
     public static final String PEER_PROTOCOL = "TLSv1.3";
     /**
@@ -123,7 +125,7 @@ public final class TlsIdentity implements AutoCloseable {
             identity.close();
             throw new ConfigException(problems);
         }
-        identity.poller.scheduleWithFixedDelay(identity::poll, POLL_SECONDS, POLL_SECONDS, TimeUnit.SECONDS);
+        identity.poller.scheduleWithFixedDelay(identity::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
         return identity;
     }
 

@@ -140,6 +140,7 @@ public final class RaftHost implements AutoCloseable {
                 new PeerMembers(resources.peers()),
                 client::startElection,
                 resources.proposals(),
+                System::nanoTime,
                 config.raft().electionTimeout());
         this.recovery =
                 new QuorumLossRecovery(groups, stopped, membership, resources.peers(), supersession, superseded);

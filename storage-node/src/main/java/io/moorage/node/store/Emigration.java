@@ -36,7 +36,7 @@ import java.util.Optional;
  * undone, and the target is activated only after it. So at no time do both groups serve the volume.
  */
 final class Emigration {
-    /** Bounds the journal if the operator is away, or copies more slowly than clients write. The migration then starts anew. */
+    /** Bounds the journal if the mover is away, or copies more slowly than clients write. The migration then starts anew. */
     static final int MAX_JOURNAL_RECORDS = 2_000_000;
 
     private final ApplyContext context;

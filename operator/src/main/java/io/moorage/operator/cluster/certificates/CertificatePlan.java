@@ -54,7 +54,7 @@ record CertificatePlan(
         List<Explanation> news) {
     /**
      * Upper bound for the time until a changed Secret is in force in all pods. The kubelet updates a mounted Secret within
-     * about two minutes (its sync period, and the age of its cache), and processes read the files every two seconds. A pod
+     * about two minutes (its sync period, and the age of its cache), and processes read the files every five seconds. A pod
      * whose kubelet is cut off for longer gets the new files when it is connected again.
      */
     static final Duration PROPAGATION = Duration.ofMinutes(3);

@@ -1,7 +1,9 @@
 package io.moorage.node.raft.group;
 
 import io.moorage.node.raft.log.LogRewrite;
+import io.moorage.node.raft.ratis.UpdaterSignal;
 import io.moorage.node.replica.Replica;
+import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.protocol.Reasons;
@@ -289,6 +291,13 @@ final class GroupStateMachine extends BaseStateMachine {
         Proposer present = proposer;
         if (present != null) {
             present.leaderChanged();
+        }
+        try {
+            UpdaterSignal.install(groups.division(replica.group()));
+        } catch (CallException e) {
+            LOG.debug("{} is being removed", getGroupId());
+        } catch (ReflectiveOperationException e) {
+            LOG.warn("{}: the updater keeps polling, which costs some CPU: {}", getGroupId(), e.toString());
         }
     }
 

@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.FollowerInfoProto;
 import org.apache.ratis.protocol.RaftPeer;
@@ -33,6 +34,8 @@ import org.slf4j.LoggerFactory;
  * <p><b>Detection.</b> A follower has lost its leader when it got no message from it for the election timeout, or when the leader's node
  * has refused connections for {@value #DOWN_RUNS} runs, as it does when its process has died. Time is counted in runs of this node's own
  * timer: a busy machine or a garbage collection, which delays the leader's messages, delays the timer as well.
+ *
+ * <p><b>Idle groups.</b> While {@link #run} finds nothing, it may be called less often. Such a run counts as several.
  *
  * <p><b>Agreement.</b> The follower asks the other members for their pre-votes. A member grants its own if it has lost the leader, too,
  * and would not be the better candidate. Candidates rank first by the length of their log, as Raft demands. Then comes how much of it they
@@ -79,6 +82,7 @@ public final class LeaderWatch {
     private final Members members;
     private final Elections elections;
     private final Executor executor;
+    private final LongSupplier nanoClock;
     private final int silentRuns;
     private final Map<UUID, Silence> silences = new ConcurrentHashMap<>();
 
@@ -92,7 +96,9 @@ public final class LeaderWatch {
             Members members,
             Elections elections,
             Executor executor,
+            LongSupplier nanoClock,
             Duration electionTimeout) {
+        this.nanoClock = nanoClock;
         this.groups = groups;
         this.divisions = divisions;
         this.members = members;
@@ -101,23 +107,37 @@ public final class LeaderWatch {
         this.silentRuns = (int) Math.max(1, electionTimeout.toMillis() / PERIOD_MS);
     }
 
-    /** Looks at the leaders of all groups on this node, and starts elections where one is lost. */
-    public void run() {
+    /** The longest interval for {@link #run} while it returns false. */
+    public int idlePeriodMs() {
+        return Math.max(1, silentRuns / 3) * PERIOD_MS;
+    }
+
+    /**
+     * Looks at the leaders of all groups on this node, and starts elections where one is lost.
+     *
+     * @param periodMs the pause that was planned before this run
+     * @return whether the next run is due after {@link #PERIOD_MS}: a log has grown, or a leader is in doubt
+     */
+    public boolean run(int periodMs) {
+        boolean isActive = false;
         Collection<UUID> present = groups.get();
         silences.keySet().retainAll(present);
         for (UUID group : present) {
             try {
                 RaftServer.Division division = divisions.apply(group);
                 Silence silence = silences.computeIfAbsent(group, added -> new Silence());
-                silence.count(division);
+                silence.count(division, periodMs);
+                isActive |= silence.isActive(division);
                 if (silence.isLeaderLost() && division.getInfo().isFollower()) {
                     askForPreVotes(group, division);
                 }
             } catch (CallException | IllegalStateException e) {
                 // Ratis throws the second for a division that has not started yet.
                 LOG.debug("group {} is being opened or removed", group);
+                isActive = true;
             }
         }
+        return isActive;
     }
 
     private void askForPreVotes(UUID group, RaftServer.Division division) {
@@ -186,16 +206,20 @@ public final class LeaderWatch {
     /** For how many runs a follower got no message from its leader. */
     private final class Silence {
         private long term = -1;
-        private long lastRunNanos = System.nanoTime();
+        private long lastRunNanos = nanoClock.getAsLong();
         private int runs;
         /** Of these, the last ones in which the leader's node refused connections. */
         private int downRuns;
 
-        synchronized void count(RaftServer.Division division) {
+        /** Changes with each entry that is appended or applied. */
+        private long progress;
+
+        synchronized void count(RaftServer.Division division, int periodMs) {
             DivisionInfo info = division.getInfo();
-            long now = System.nanoTime();
+            long now = nanoClock.getAsLong();
             long sinceLastRunMs = TimeUnit.NANOSECONDS.toMillis(now - lastRunNanos) + 1;
             lastRunNanos = now;
+            int weight = (int) Math.max(1, Math.min(periodMs, sinceLastRunMs) / PERIOD_MS);
             RaftPeerId leader = info.getLeaderId();
             // A leader's role describes all its followers, which is expensive.
             FollowerInfoProto follower = info.isFollower()
@@ -210,14 +234,25 @@ public final class LeaderWatch {
                 // If the group has a leader, the others refuse.
                 boolean isEager =
                         info.getCurrentTerm() > 0 || division.getPeer().getPriority() > 0;
-                runs = term < 0 && leader == null && isEager ? silentRuns : 0;
+                long sinceHeard = isHeard ? follower.getLeaderInfo().getLastRpcElapsedTimeMs() / PERIOD_MS : 0;
+                runs = term < 0 && leader == null && isEager ? silentRuns : (int) Math.min(weight - 1, sinceHeard);
                 term = info.getCurrentTerm();
                 downRuns = 0;
                 return;
             }
-            runs++;
+            runs += weight;
             RaftPeer peer = leader == null ? null : division.getRaftConf().getPeer(leader);
             downRuns = peer != null && members.isDown(peer) ? downRuns + 1 : 0;
+        }
+
+        /** Heartbeats come after half of the election timeout. */
+        synchronized boolean isActive(RaftServer.Division division) {
+            long former = progress;
+            progress = division.getRaftLog().getNextIndex() + division.getInfo().getLastAppliedIndex();
+            return progress != former
+                    || division.getInfo().getLeaderId() == null
+                    || downRuns > 0
+                    || runs >= silentRuns * 2 / 3;
         }
 
         synchronized boolean isLeaderLost() {

@@ -37,6 +37,8 @@ class LeaderWatchTest {
     private final List<String> elections = new ArrayList<>();
     private boolean leaderIsSilent = true;
     private boolean leaderIsDown;
+    private long nowMs;
+    private long lastHeartbeatMs = Long.MIN_VALUE / 2;
 
     /** What Ratis knows on one node. */
     private final class Member implements LeaderWatch.Members {
@@ -58,6 +60,7 @@ class LeaderWatchTest {
                     this,
                     (group, lostTerm, lostLeader) -> elections.add(id + " replaces " + lostLeader),
                     Runnable::run,
+                    () -> Duration.ofMillis(nowMs).toNanos(),
                     Duration.ofMillis(TIMEOUT_RUNS * LeaderWatch.PERIOD_MS));
         }
 
@@ -97,7 +100,9 @@ class LeaderWatchTest {
                             "getCurrentPeers", peers(),
                             "getPreviousPeers", List.of(),
                             "getPeer", peer("c", 0)));
-            RaftLog log = fake(RaftLog.class, Map.of("getLastEntryTermIndex", TermIndex.valueOf(TERM, lastIndex)));
+            RaftLog log = fake(
+                    RaftLog.class,
+                    Map.of("getLastEntryTermIndex", TermIndex.valueOf(TERM, lastIndex), "getNextIndex", lastIndex + 1));
             return fake(
                     RaftServer.Division.class,
                     Map.of(
@@ -109,7 +114,7 @@ class LeaderWatchTest {
         }
 
         private RoleInfoProto role() {
-            long silentMs = leaderIsSilent && !hearsLeader ? Long.MAX_VALUE : 0;
+            long silentMs = leaderIsSilent && !hearsLeader ? nowMs - lastHeartbeatMs : 0;
             return RoleInfoProto.newBuilder()
                     .setFollowerInfo(FollowerInfoProto.newBuilder()
                             .setLeaderInfo(ServerRpcProto.newBuilder().setLastRpcElapsedTimeMs(silentMs)))
@@ -157,8 +162,43 @@ class LeaderWatchTest {
 
     private void run(int times) {
         for (int i = 0; i < times; i++) {
-            members.values().forEach(member -> member.watch.run());
+            members.values().forEach(member -> member.watch.run(LeaderWatch.PERIOD_MS));
         }
+    }
+
+    @Test
+    void anIdleWatchNoticesASilentLeaderAsSoonAsAnActiveOne() {
+        long timeoutMs = TIMEOUT_RUNS * LeaderWatch.PERIOD_MS;
+        int idleMs = b.watch.idlePeriodMs();
+        for (int offsetMs = 0; offsetMs < idleMs; offsetMs += 10) {
+            for (int i = 0; i < 3; i++) {
+                nowMs += idleMs;
+                lastHeartbeatMs = nowMs - offsetMs;
+                a.watch.run(idleMs);
+                b.watch.run(idleMs);
+            }
+            elections.clear();
+            int periodMs = idleMs;
+            while (elections.isEmpty()) {
+                nowMs += periodMs;
+                a.watch.run(periodMs);
+                periodMs = b.watch.run(periodMs) ? LeaderWatch.PERIOD_MS : idleMs;
+            }
+            assertThat(nowMs - lastHeartbeatMs).isBetween(timeoutMs, timeoutMs + 2 * LeaderWatch.PERIOD_MS);
+        }
+    }
+
+    @Test
+    void aGroupIsActiveWhileItsLogGrowsOrItsLeaderIsDown() {
+        leaderIsSilent = false;
+        run(1);
+        assertThat(a.watch.run(LeaderWatch.PERIOD_MS)).isFalse();
+        a.lastIndex++;
+        assertThat(a.watch.run(LeaderWatch.PERIOD_MS)).isTrue();
+        assertThat(a.watch.run(LeaderWatch.PERIOD_MS)).isFalse();
+        leaderIsSilent = true;
+        leaderIsDown = true;
+        assertThat(a.watch.run(LeaderWatch.PERIOD_MS)).isTrue();
     }
 
     @Test
