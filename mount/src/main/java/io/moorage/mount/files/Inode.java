@@ -32,7 +32,7 @@ final class Inode {
     record Name(long directory, String name) {}
 
     /** How long the kernel may use a name: its timeout, and some time for the reply to arrive. */
-    private static final long NAME_LIFETIME_NANOS = TimeUnit.MILLISECONDS.toNanos(1100);
+    static final long NAME_LIFETIME_NANOS = TimeUnit.MILLISECONDS.toNanos(1100);
 
     /** How long a request and its reply may be under way, so that the kernel ignores the reply. */
     static final long OVERTAKING_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -79,6 +79,9 @@ final class Inode {
     private boolean wasNamed;
     /** 0 if this daemon has not told the kernel any name. */
     private long namedAt;
+
+    /** The {@link #namedAt} of an expired name for which an open has failed. */
+    private long refusedNameAt;
 
     /** The version that the file has if only this mount has changed it since it was opened; 0 if that is not known. */
     private long ownVersion;
@@ -270,8 +273,28 @@ final class Inode {
             return key -> false;
         }
         int expected = keyHash;
-        boolean inUse = namedAt > since && clock.nanos() - namedAt < NAME_LIFETIME_NANOS;
-        return key -> !inUse || key.hashCode() == expected;
+        if (namedAt <= since) {
+            return key -> true;
+        }
+        if (clock.nanos() - namedAt < NAME_LIFETIME_NANOS) {
+            return key -> key.hashCode() == expected;
+        }
+        boolean isChecked = (wasNamed ? isNameCached : keyHash != 0) && namedAt != refusedNameAt;
+        long checkedNameAt = namedAt;
+        return key -> !isChecked || key.hashCode() == expected || refuseOnce(checkedNameAt);
+    }
+
+    /** The kernel may have used the name just before it expired. But an open through /proc has no name, so its retry must pass. */
+    private synchronized boolean refuseOnce(long checkedNameAt) {
+        refusedNameAt = checkedNameAt;
+        return false;
+    }
+
+    /** Notes the key by which the former daemon has told the kernel of the file. */
+    synchronized void inheritKey(String key) {
+        if (!wasNamed) {
+            keyHash = key.hashCode();
+        }
     }
 
     /** Whether this daemon has told the kernel a name of the file. */
@@ -282,6 +305,11 @@ final class Inode {
     /** Whether the kernel has been told this key, as by a rename of this mount that overtook an open. */
     synchronized boolean isNamed(String key) {
         return keyHash == key.hashCode();
+    }
+
+    /** The hash of the key that the kernel was told last; 0 if it may not cache the name. */
+    synchronized int keyHash() {
+        return isNameCached ? keyHash : 0;
     }
 
     synchronized void countOpens(int change) {

@@ -5,6 +5,7 @@ import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.mount.state.KeyTable;
+import io.moorage.mount.state.MountCounters.Value;
 import io.moorage.protocol.v1.FileRef;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -38,10 +40,17 @@ final class Inodes implements Closeable {
 
     private final @Nullable KeyTable keys;
 
+    /** Until then the kernel may know any file by a name that the former daemon has told it. */
+    private final long inheritedNamesUntil;
+
     Inodes(MountContext mount, MetadataCache cache, Freshness freshness) throws IOException {
         this.mount = mount;
         this.cache = cache;
         this.freshness = freshness;
+        long namedAt = mount.counters().get(Value.NAMED_AT);
+        long now = mount.clock().nanos();
+        this.inheritedNamesUntil =
+                namedAt == 0 || mount.isImmutable() ? now : Math.min(namedAt, now) + Inode.NAME_LIFETIME_NANOS;
         this.keys = mount.isImmutable() ? new KeyTable(mount.directory().resolve("keys")) : null;
         if (keys != null) {
             keys.put(mount.facts().rootId(), mount.settings().directory());
@@ -189,9 +198,28 @@ final class Inodes implements Closeable {
 
     /** Caches a directory entry that the daemon sends to the kernel. */
     void name(long directory, String name, Inode inode, int keyHash, long askedAt) {
+        noteNaming();
         inode.named(keyHash, new Inode.Name(directory, name));
         cache.names.put(
                 new MetadataCache.NameKey(token, directory, name), new MetadataCache.Named(inode.id(), askedAt));
+    }
+
+    /** See {@link Inode#namedAgain}. */
+    boolean nameAgain(Inode inode, Inode.Name name) {
+        noteNaming();
+        return inode.namedAgain(name);
+    }
+
+    private void noteNaming() {
+        mount.counters().set(Value.NAMED_AT, mount.clock().nanos());
+    }
+
+    /** Returns how long the kernel may still know a file by another name, in milliseconds. */
+    long otherNameLastsMs(Inode inode, Inode.Name name) {
+        long inherited = inheritedNamesUntil - mount.clock().nanos();
+        return inherited > 0 && !inode.hasName()
+                ? TimeUnit.NANOSECONDS.toMillis(inherited) + 1
+                : inode.otherNameLastsMs(name);
     }
 
     void nameAbsent(long directory, String name) {

@@ -50,7 +50,7 @@ final class Namespace {
                 && mount.isReadOnly()
                 && freshness.isFresh(Freshness.ofName(directory, name), named.askedAt())) {
             Inode inode = inodes.get(named.id());
-            if (inodes.isFresh(inode) && inode.namedAgain(new Inode.Name(directory, name))) {
+            if (inodes.isFresh(inode) && inodes.nameAgain(inode, new Inode.Name(directory, name))) {
                 return inode;
             }
         }
@@ -106,7 +106,7 @@ final class Namespace {
 
     /** If another mount has renamed a file, waits up to a second until the kernel has let go of its old name. Returns whether it has waited. */
     private boolean awaitOtherName(Waiter waiter, Inode inode, long directory, String name) {
-        long waitMs = inode.otherNameLastsMs(new Inode.Name(directory, name));
+        long waitMs = inodes.otherNameLastsMs(inode, new Inode.Name(directory, name));
         if (waitMs > 0) {
             // The old name must not be confirmed from the cache meanwhile.
             freshness.allChanged();

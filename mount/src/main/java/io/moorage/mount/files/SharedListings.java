@@ -40,7 +40,7 @@ final class SharedListings implements Listings.Source {
     public @Nullable Shown confirm(long directory, String name, Stat listed, int keyHash, long askedAt) {
         if (!freshness.isFresh(Freshness.ofFile(listed.id()), askedAt)
                 || !freshness.isFresh(Freshness.ofName(directory, name), askedAt)
-                || inodes.get(listed.id()).otherNameLastsMs(new Inode.Name(directory, name)) > 0) {
+                || inodes.otherNameLastsMs(inodes.get(listed.id()), new Inode.Name(directory, name)) > 0) {
             return null;
         }
         Inode inode = inodes.observe(listed, askedAt);

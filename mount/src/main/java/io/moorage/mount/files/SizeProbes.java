@@ -58,7 +58,11 @@ final class SizeProbes {
     }
 
     private static long bitOf(Inode inode) {
-        return 1L << Long.remainderUnsigned(inode.id(), Long.SIZE - 1);
+        return 1L << bitNumberOf(inode);
+    }
+
+    private static int bitNumberOf(Inode inode) {
+        return (int) Long.remainderUnsigned(inode.id(), Long.SIZE - 1);
     }
 
     /** Must come before each reply with attributes, which the kernel may cache once the probes have ended. */
@@ -91,6 +95,12 @@ final class SizeProbes {
         return (inheritedFiles & bitOf(inode)) != 0 && mount.clock().nanos() < inheritedUntil;
     }
 
+    /** Whether that lookup found the file where it is now. If not, it has been renamed since, and the kernel has its former name. */
+    boolean wasLookedUpAs(Inode inode, String key) {
+        int hash = mount.counters().retriedKey(bitNumberOf(inode));
+        return hash == 0 || hash == key.hashCode();
+    }
+
     /** Must come before the reply to a lookup. */
     void lookedUp(Waiter waiter, Inode inode, long arrivedAt) {
         if (arrivedAt < retryUntil) {
@@ -99,6 +109,7 @@ final class SizeProbes {
             }
             if (inode.stat().type() == Stat.REGULAR && !mount.isImmutable()) {
                 probe(inode, retryUntil);
+                mount.counters().setRetriedKey(bitNumberOf(inode), inode.keyHash());
                 updateRetried(bitOf(inode), 0);
             }
         }

@@ -239,7 +239,7 @@ public final class VolumeFiles implements MountedTree {
     /** Fails with ESTALE if the name by which the kernel found the file may belong to another one by now, or if the kernel has an outdated size. */
     @Override
     public Opened open(Caller caller, long fileId, Access access) {
-        boolean isRetry =
+        boolean mayBeRetry =
                 probes.isInherited(inodes.get(fileId)) && !inodes.get(fileId).hasName();
         if (access.writable()) {
             mount.lease().open(caller);
@@ -254,7 +254,10 @@ public final class VolumeFiles implements MountedTree {
                     && !isExpected.test(file.getKey())
                     && !inode.isNamed(file.getKey())
                     && (file.getOtherNames() == 0 || !namespace.keepsCachedName(caller, inode));
-            if (!isRetry && (isRenamed || !probes.kernelHasSize(inode))) {
+            boolean isRetry = mayBeRetry && probes.wasLookedUpAs(inode, file.getKey());
+            if (isRetry) {
+                inode.inheritKey(file.getKey());
+            } else if (isRenamed || !probes.kernelHasSize(inode)) {
                 probes.probe(inode);
                 throw new Errno(Errno.ESTALE);
             }

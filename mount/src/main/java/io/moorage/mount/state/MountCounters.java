@@ -27,13 +27,18 @@ public final class MountCounters {
         /** The number of the last record in the log of an exclusive mount. */
         LAST_RECORD,
         /** The last of those that the cluster is known to have. */
-        COMMITTED_RECORD
+        COMMITTED_RECORD,
+        /** When the kernel was last told a name of a shared mount, by the clock of the machine; 0 if never. */
+        NAMED_AT
     }
+
+    /** Where the values end. An int for each bit of {@link Value#RETRIED_FILES} follows. */
+    private static final int VALUES_BYTES = 256;
 
     private final ByteBuffer bytes;
 
     public MountCounters(Path directory) throws IOException {
-        bytes = SlotFile.map(directory.resolve("counters"), 256);
+        bytes = SlotFile.map(directory.resolve("counters"), VALUES_BYTES + Long.SIZE * Integer.BYTES);
         if (get(Value.FORMAT) > FORMAT) {
             throw new IOException("a newer release has written " + directory + "; run that release, or mount again");
         }
@@ -48,6 +53,15 @@ public final class MountCounters {
     @SuppressWarnings("EnumOrdinal")
     public synchronized void set(Value value, long number) {
         bytes.putLong(value.ordinal() * Long.BYTES, number);
+    }
+
+    /** Returns the hash of the key by which the file of a bit of {@link Value#RETRIED_FILES} was looked up; 0 if it is not known. */
+    public synchronized int retriedKey(int bit) {
+        return bytes.getInt(VALUES_BYTES + bit * Integer.BYTES);
+    }
+
+    public synchronized void setRetriedKey(int bit, int hash) {
+        bytes.putInt(VALUES_BYTES + bit * Integer.BYTES, hash);
     }
 
     /** Returns 1, 2, 3 and so on, across all daemons of the mount. */

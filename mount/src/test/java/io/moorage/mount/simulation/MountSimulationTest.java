@@ -35,6 +35,7 @@ class MountSimulationTest {
             "LockFile", NamingWorkloads.LockFile::new,
             "ReplacedFile", NamingWorkloads.ReplacedFile::new,
             "ReplacedLink", NamingWorkloads.ReplacedLink::new,
+            "SwappedNames", NamingWorkloads.SwappedNames::new,
             "RenamedFiles", NamingWorkloads.RenamedFiles::new));
 
     private static long run(long seed, int format, Collection<Function<MountSimulation, Workload>> workloads)
@@ -87,6 +88,7 @@ class MountSimulationTest {
     @ParameterizedTest
     @CsvSource({
         "SizeProbes,      kernelHasSize, true,  Log,      what sendfile shows after an open",
+        "SizeProbes,      wasLookedUpAs, true,  SwappedNames, the file that has the name",
         "FileChanges,     mayBeRollback, false, Ranges,   the synced range",
         "FileLocks$Owner, uses,          true,  Counter,  the cluster has the lock that a program holds",
         "MountContext,    isReadOnly,    true,  LockFile, success of O_EXCL for a name that is gone",

@@ -5,11 +5,13 @@ import static io.moorage.mount.simulation.KernelModel.O_EXCL;
 import static io.moorage.mount.simulation.KernelModel.O_RDONLY;
 import static io.moorage.mount.simulation.KernelModel.O_WRONLY;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.moorage.mount.linux.Errno;
 import io.moorage.protocol.PosixMetadata;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -192,6 +194,58 @@ final class NamingWorkloads {
                             throw e;
                         }
                     }
+                }
+            };
+        }
+    }
+
+    /** An open gets the file that has the name now, also if another daemon has told the kernel of the former one. */
+    static final class SwappedNames extends Workload {
+        private final List<String> names = new ArrayList<>(List.of("logs/new", "logs/old"));
+        private int callsUnderWay;
+
+        SwappedNames(MountSimulation world) {
+            super(world);
+            IntStream.range(0, names.size()).forEach(i -> cluster.put(names.get(i), bytesOf(i)));
+        }
+
+        @Override
+        void writeByKey() {
+            if (callsUnderWay > 0) {
+                return;
+            }
+            world.note("the files swap their names");
+            cluster.rename(names.get(0), "logs/between");
+            cluster.rename(names.get(1), names.get(0));
+            cluster.rename("logs/between", names.get(1));
+            Collections.reverse(names);
+            Machine machine = world.any(world.machines);
+            if (world.has(MountSimulation.Fault.CRASHES) && !machine.isBusy() && random.nextBoolean()) {
+                machine.restart();
+            }
+        }
+
+        @Override
+        Program newProgram(Machine machine, int slot) {
+            return new Program(machine) {
+                @Override
+                void step() {
+                    int number = random.nextInt(names.size());
+                    callsUnderWay++;
+                    try {
+                        if (random.nextBoolean()) {
+                            assertThatThrownBy(() -> open(names.get(number), O_WRONLY | O_CREAT | O_EXCL))
+                                    .isInstanceOf(Errno.class);
+                            return;
+                        }
+                        open(names.get(number), O_RDONLY);
+                    } finally {
+                        callsUnderWay--;
+                    }
+                    assertThat(numbersIn(file.read(0, 100)))
+                            .as("the file that has the name")
+                            .containsExactly((long) number);
+                    close();
                 }
             };
         }
