@@ -97,7 +97,7 @@ def parse_options() -> argparse.Namespace:
     add("--turn-bytes", type=size, default="128MiB", help="a turn writes at most this (default: %(default)s)")
     add("--moorage", type=launcher, default=str(CHECKOUT), metavar="PATH", help="installation (default: this checkout)")
     add("--other", type=launcher, metavar="PATH", help="a second installation to compare with")
-    for option, whose in (("--env", "the first Moorage"), ("--other-env", "the second, by default the same build")):
+    for option, whose in (("--env", "the first Moorage, and of serve"), ("--other-env", "the second, by default the same build")):
         add(option, type=variable, action="append", default=[], metavar="NAME=VALUE", help=f"environment of {whose}")
     add("--nodes", type=number(int, 3, 20), default=3, help="storage nodes of Moorage (default: %(default)s)")
     add("--by-process", action="store_true", help="also print the CPU time of each process")
@@ -107,8 +107,8 @@ def parse_options() -> argparse.Namespace:
     if options.other_env and not options.other:
         options.other = options.moorage
     options.stores = options.stores or (["moorage"] if options.other else CLUSTERS)
-    if "moorage" not in options.stores and (options.other or options.env):
-        parser.error("--env, --other and --other-env need moorage in --stores")
+    if "moorage" not in options.stores and (options.other or (options.env and "serve" not in options.stores)):
+        parser.error("--other and --other-env need moorage in --stores, and --env needs moorage or serve")
     if options.directory and not options.directory.is_dir():
         parser.error(f"--directory: '{options.directory}' is not a directory; create it first")
     return options
@@ -125,7 +125,7 @@ def choose_stores(options: argparse.Namespace, plan: Plan, work: Path) -> list[S
     if options.other:
         stores.append(Moorage(*place(), "other Moorage", options.other, options.nodes, dict(options.other_env)))
     if "serve" in options.stores:
-        stores.append(Serve(*place(), options.moorage, options.cgroup))
+        stores.append(Serve(*place(), options.moorage, dict(options.env), options.cgroup))
     for name in options.stores:
         if name in PEERS:
             stores.append(PEERS[name](*place(), options.tools))

@@ -37,7 +37,7 @@ class AdminCluster(Moorage):
 
 def create(name: str, directory: Path, port: int, options: argparse.Namespace) -> Store:
     if name == "serve":
-        return Serve(directory, port, options.moorage)
+        return Serve(directory, port, options.moorage, {})
     if name in SINGLE_PEERS:
         return SINGLE_PEERS[name](directory, port, options.tools)
     program = options.other if name.startswith("other") else options.moorage

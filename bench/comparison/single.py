@@ -8,7 +8,7 @@ from pathlib import Path
 from .moorage import FOREIGN_VARIABLES
 from .peers import Minio, Peer
 from .request import HOST
-from .store import BUCKET, NO_METADATA, S3Store
+from .store import BUCKET, NO_METADATA, S3Store, has_only_loopback
 
 
 class Serve(S3Store):
@@ -17,7 +17,9 @@ class Serve(S3Store):
     copies = 1
     needs_warmup = True
 
-    def __init__(self, directory: Path, port: int, launcher: Path, cgroup: Path | None = None) -> None:
+    def __init__(
+        self, directory: Path, port: int, launcher: Path, variables: dict[str, str], cgroup: Path | None = None
+    ) -> None:
         super().__init__(directory, port)
         self._launcher = str(launcher)
         self._cgroup = cgroup
@@ -29,6 +31,7 @@ class Serve(S3Store):
             "MOORAGE_BUCKETS": BUCKET,
             "MOORAGE_PORT": str(port),
             "MOORAGE_S3_PORT": str(port + 1),
+            **variables,
         }
         if cgroup:
             self.durability += f". In the control group `{cgroup.name}`"
@@ -66,6 +69,8 @@ class WeedMini(Peer, S3Store):
         return self.version_from(r"\b(\d+\.\d+)\b", self.program, "version")
 
     def start(self) -> None:
+        if not has_only_loopback():
+            raise OSError("weed mini opens a port on all addresses; run it in `unshare -n`, as docs/performance.md shows")
         access_key, secret_key = secrets.token_hex(8), secrets.token_hex(16)
         credentials = [{"accessKey": access_key, "secretKey": secret_key}]
         identity = {"name": "bench", "credentials": credentials, "actions": ["Admin"]}

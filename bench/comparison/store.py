@@ -161,6 +161,8 @@ class Store(ABC):
 
     def require_loopback(self) -> None:
         """Catches a version of a store that opens a port which its options here do not cover."""
+        if has_only_loopback():
+            return
         sockets = set()
         for pid in self.pids.values():
             for descriptor in Path(f"/proc/{pid}/fd").iterdir():
@@ -172,6 +174,11 @@ class Store(ABC):
                 is_listening = fields[3] == "0A"
                 if is_listening and f"socket:[{fields[9]}]" in sockets and not _is_loopback(address):
                     raise BenchError(f"{self.name} listens on port {int(port, 16)} of an address that is not loopback")
+
+
+def has_only_loopback() -> bool:
+    """Whether this network namespace has no other interface, so that no port can be reached from outside."""
+    return [name for _, name in socket.if_nameindex()] == ["lo"]
 
 
 def _is_loopback(words: str) -> bool:

@@ -16,6 +16,8 @@ import io.moorage.protocol.v1.ExpireLeases;
 import io.moorage.protocol.v1.VerifyState;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -32,6 +34,10 @@ import org.slf4j.LoggerFactory;
 final class Housekeeping implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
     private static final int EXPIRE_LIMIT = 100;
+
+    /** A group without other commands compares its states only in every so many rounds: each comparison wakes all its members. */
+    private static final int QUIET_COMPARISON_ROUNDS = 10;
+
     private static final long SLOW_ROUND_MS =
             TimeScale.pause(Duration.ofSeconds(5)).toMillis();
 
@@ -54,6 +60,11 @@ final class Housekeeping implements AutoCloseable {
     private final ScheduledExecutorService scheduler;
     private final PeriodicJobs jobs;
     private final PeerClient peers;
+
+    /** By group: the log index whose state this node has last proposed for comparison. */
+    private final Map<UUID, Long> comparedIndexes = new HashMap<>();
+
+    private long comparisons;
     private long lastAuditNanos = System.nanoTime();
 
     Housekeeping(RaftHost raft, PeerClient peers, DiskSpace space, Checkpoints checkpoints, NodeConfig config) {
@@ -94,7 +105,7 @@ final class Housekeeping implements AutoCloseable {
         forCommands(100, "sweeping the history of released snapshots", () -> forEachLedGroup(history::runIfUrgent));
         VolumeSteps steps = new VolumeSteps(raft, space, scheduler);
         forCommands(100, "continuing clones and restores", () -> forEachLedGroup(steps::run));
-        everyMillis(60_000, "comparing states", () -> forEachLedGroup(this::verifyState));
+        everyMillis(60_000, "comparing states", this::compareStates);
     }
 
     /** Also wakes the other jobs of a follower, and those of a new leader. */
@@ -176,9 +187,21 @@ final class Housekeeping implements AutoCloseable {
         }
     }
 
+    private void compareStates() {
+        comparisons++;
+        comparedIndexes.keySet().retainAll(raft.groups());
+        forEachLedGroup(this::verifyState);
+    }
+
     /** Sends a hash of the leader's state through the log. A member whose state has another hash at that index halts. */
     private void verifyState(UUID group) {
         GroupStore.Position position = raft.replica(group).store().position();
+        Long former = comparedIndexes.put(group, position.index());
+        boolean isOnlyComparisonNew = former != null && position.index() == former + 1;
+        if (isOnlyComparisonNew && comparisons % QUIET_COMPARISON_ROUNDS != 0) {
+            comparedIndexes.put(group, former);
+            return;
+        }
         raft.propose(
                 group,
                 Command.newBuilder()

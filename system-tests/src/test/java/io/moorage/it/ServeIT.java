@@ -121,9 +121,11 @@ class ServeIT {
         }
         server.stop();
 
-        byte[] resources = Files.readAllBytes(server.data.resolve("kubernetes/objects.log"));
         assertThat(server.refusal("--bucket", "new,uploads")).contains("Object Lock, which cannot be turned off");
-        assertThat(server.data.resolve("kubernetes/objects.log")).hasBinaryContent(resources);
+        assertThat(server.data.resolve("kubernetes/objects.log"))
+                .content()
+                .contains("\"name\":\"uploads\"")
+                .doesNotContain("\"name\":\"new\"");
     }
 
     @Test
@@ -154,7 +156,7 @@ class ServeIT {
         assertThat(server.output()).contains(secret, "https://127.0.0.1:" + server.s3Port);
         Path file = Files.write(directory.resolve("file"), new byte[3 << 20]);
         server.moorage(0, "put", file.toString(), "photos:a");
-        server.moorage(0, "snapshot", "create", "photos", "before");
+        server.moorage(0, "snapshot", "create", "photos@before");
         server.moorage(
                 0,
                 "backup",

@@ -94,13 +94,11 @@ final class KubernetesVolumes implements VolumeSettings {
     @Override
     public Optional<DescribedVolume> find(String name) {
         requireKnownVolumes();
-        return VolumeResources.isName(name)
-                ? watch.volume(name)
-                        .or(() -> watch.query(name))
-                        .filter(volume -> !VolumeResources.isBeingDeleted(volume))
-                        .map(UnreadableResources::requireReadable)
-                        .map(VolumeResources::describe)
-                : Optional.empty();
+        return watch.volume(name)
+                .or(() -> VolumeResources.isName(name) ? watch.query(name) : Optional.empty())
+                .filter(volume -> !VolumeResources.isBeingDeleted(volume))
+                .map(UnreadableResources::requireReadable)
+                .map(VolumeResources::describe);
     }
 
     @Override

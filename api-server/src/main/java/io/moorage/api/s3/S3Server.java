@@ -1,5 +1,6 @@
 package io.moorage.api.s3;
 
+import com.google.common.base.Suppliers;
 import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -59,7 +60,8 @@ public final class S3Server implements AutoCloseable {
             AuditLog audit,
             RateLimiter limiter) {
         Authorization authorization = new Authorization(registry);
-        ObjectEncryption encryption = new ObjectEncryption(config.readEncryptionKeys());
+        // In one process with the operator, the default key may not exist before the server starts.
+        ObjectEncryption encryption = new ObjectEncryption(Suppliers.memoize(config::readEncryptionKeys));
         AccessControlLists acls = new AccessControlLists(users, settings);
         S3Signatures signatures = new S3Signatures(verifier, MOUNTS, config.s3().signatureV2());
         deletes = new ObjectDeletes(authorization);

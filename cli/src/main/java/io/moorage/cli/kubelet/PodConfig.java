@@ -67,7 +67,7 @@ final class PodConfig {
             config.withObject("/node").put("name", KubernetesObjects.name(pod));
             config.withObject("/storage").put("directory", dataDirectory(pod).toString());
             // Heartbeats come twice in this time, and are most of what an idle cluster costs.
-            config.withObject("/raft").putIfAbsent("election-timeout", TextNode.valueOf("3s"));
+            config.withObject("/raft").putIfAbsent("election-timeout", TextNode.valueOf("4s"));
             config.withObject("/network")
                     .put("host", HOST)
                     .put("bind", HOST)

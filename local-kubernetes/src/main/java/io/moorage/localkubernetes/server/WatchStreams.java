@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -74,7 +75,11 @@ final class WatchStreams implements AutoCloseable {
         streams.add(stream);
         stream.sendHeaders();
         stream.start(since, exchange.flag("sendInitialEvents"));
-        timer.schedule(stream::end, seconds, TimeUnit.SECONDS);
+        try {
+            timer.schedule(stream::end, seconds, TimeUnit.SECONDS);
+        } catch (RejectedExecutionException closed) {
+            stream.end();
+        }
     }
 
     /** Ends all responses. */

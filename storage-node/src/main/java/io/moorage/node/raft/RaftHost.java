@@ -85,6 +85,7 @@ public final class RaftHost implements AutoCloseable {
     private final FormatUpgrade formatUpgrade;
     private final LeaderWatch leaderWatch;
     private final PeerAddressWatch peerAddresses;
+    private final boolean isInProcess;
     private volatile Runnable onActivity = () -> {};
 
     /** @param identity certificate of this node; null without TLS */
@@ -92,6 +93,7 @@ public final class RaftHost implements AutoCloseable {
             throws IOException {
         LockedLogs lockedLogs = new LockedLogs(directory);
         lockedLogs.restore();
+        this.isInProcess = config.network().isInProcess();
         this.superseded = new SupersededGroups(directory);
         this.groups = new LocalGroups(config, directory, resources, superseded::predecessors);
         superseded.finishMoves(groups.self());
@@ -270,7 +272,10 @@ public final class RaftHost implements AutoCloseable {
 
     /** Completes when this node's leader lease was valid at some moment after the call. Fails with NOT_LEADER or UNAVAILABLE. */
     public CompletableFuture<Void> confirmLease(UUID group) {
-        return client.confirmLease(group);
+        // A node without a network has no peers that could replace it.
+        return isInProcess && groups.division(group).getInfo().isLeaderReady()
+                ? CompletableFuture.completedFuture(null)
+                : client.confirmLease(group);
     }
 
     /** Takes a snapshot, which may purge the log. Returns its log index. */

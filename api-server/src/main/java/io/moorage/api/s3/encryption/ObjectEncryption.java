@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 
 /**
  * Encrypts new objects and parts, and decrypts stored ones for requests that bring the right key. A request that asks
@@ -33,9 +34,13 @@ public final class ObjectEncryption {
     private static final String KEY_ID = SSE + "-aws-kms-key-id";
     private static final Set<String> HEADERS = Set.of(SSE, KEY_ID, SSE + "-bucket-key-enabled");
 
-    private final ClusterKeys clusterKeys;
+    private final Supplier<ClusterKeys> clusterKeys;
 
     public ObjectEncryption(ClusterKeys clusterKeys) {
+        this(() -> clusterKeys);
+    }
+
+    public ObjectEncryption(Supplier<ClusterKeys> clusterKeys) {
         this.clusterKeys = clusterKeys;
     }
 
@@ -116,12 +121,13 @@ public final class ObjectEncryption {
     /** Finds a key of the cluster. @param keyId its name, or an ARN or alias that ends with it; empty: the first key */
     private String keyName(Optional<String> keyId) {
         String first = clusterKeys
+                .get()
                 .current()
                 .orElseThrow(() -> S3Exception.notImplemented(
                         "Server-side encryption with a key of the cluster needs one: set s3.encryption-keys-file of the API server,"
                                 + " use an encrypted volume, or encrypt with a key of your own (SSE-C)."));
         String name = keyId.map(id -> id.substring(id.lastIndexOf('/') + 1)).orElse(first);
-        if (clusterKeys.find(name).isEmpty()) {
+        if (clusterKeys.get().find(name).isEmpty()) {
             throw new S3Exception(
                     S3ErrorCode.KMS_NOT_FOUND,
                     "The cluster has no key '" + name + "': add it to s3.encryption-keys-file, or omit the key id.");
@@ -164,7 +170,7 @@ public final class ObjectEncryption {
             EncryptionInfo info = new EncryptionInfo(kind, name, new byte[0], List.of());
             return Optional.of(new Encryptor(info, null, responseHeaders(info, Optional.empty())));
         }
-        return Optional.of(encryptor(kind, name, clusterKeys.find(name).orElseThrow(), Optional.empty()));
+        return Optional.of(encryptor(kind, name, clusterKeys.get().find(name).orElseThrow(), Optional.empty()));
     }
 
     private static Encryptor encryptor(Kind kind, String keyId, byte[] wrappingKey, Optional<CustomerKey> customer) {
@@ -315,6 +321,7 @@ public final class ObjectEncryption {
 
     private byte[] clusterKey(EncryptionInfo info) {
         return clusterKeys
+                .get()
                 .find(info.keyId())
                 .orElseThrow(() -> new S3Exception(
                         S3ErrorCode.SERVICE_UNAVAILABLE,
