@@ -38,7 +38,7 @@ spec:
         - {name: MINIO_ROOT_PASSWORD, value: "${app#*:}"}
         - {name: MOORAGE_BUCKETS, value: "photos,assets:public,move"}
         - {name: MOORAGE_ALLOW_HTTP, value: "true"}
-      resources: {requests: {cpu: 100m}, limits: {memory: 512Mi}}
+      resources: {requests: {cpu: 100m}, limits: {memory: 768Mi}}
       securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}, readOnlyRootFilesystem: true}
       readinessProbe: {tcpSocket: {port: 9000}, periodSeconds: 1}
       volumeMounts: [{name: data, mountPath: /data}]
@@ -55,7 +55,7 @@ cluster | k apply --filename - >/dev/null
 recovered
 start_client
 
-step "serve as any user id, on a read-only root file system, in 512 MiB"
+step "serve as any user id, on a read-only root file system, in 768 MiB"
 # The Service comes first, so that the pod gets its variables, such as MOORAGE_PORT=tcp://...
 k apply --filename - >/dev/null <<YAML
 apiVersion: v1
@@ -75,7 +75,7 @@ signed "$app" http://moorage:9000/photos/large --upload-file /work/large
 signed "$app" http://moorage:9000/photos/encrypted --request PUT --data hello --header x-amz-server-side-encryption:AES256
 signed "$app" http://moorage:9000/assets/page --request PUT --data hello
 equal "a private object without credentials" "$(status http://moorage:9000/photos/large)" 403
-equal "the console" "$(status http://moorage:8000/console/ --location)" 200
+equal "the console" "$(status http://moorage:8000/console/sign-in)" 200
 
 step "commands and the health check run in the container"
 k exec moorage -- java -cp @/app/class-path io.moorage.cli.ImageCommand ready

@@ -13,7 +13,7 @@ services:
     volumes:
       - moorage:/data
     read_only: true
-    mem_limit: 512m
+    mem_limit: 768m
     healthcheck:
       test: [CMD, java, -cp, "@/app/class-path", io.moorage.cli.ImageCommand, ready]
       interval: 30s
