@@ -55,7 +55,7 @@ public final class Kubelet implements PodRunner {
     private static final Duration FAST_RESTART = Duration.ofMinutes(2);
 
     private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
-    /** Between rounds while all pods are ready. A round reads ten files for each pod. */
+    /** Between rounds while all pods are ready. A round reads several files for each pod. */
     private static final Duration SETTLED_INTERVAL = Duration.ofSeconds(10);
 
     private static final int ORPHAN_GRACE_SECONDS = 30;

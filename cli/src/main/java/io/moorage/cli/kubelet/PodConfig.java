@@ -66,7 +66,7 @@ final class PodConfig {
         if (program == PodProgram.STORAGE_NODE) {
             config.withObject("/node").put("name", KubernetesObjects.name(pod));
             config.withObject("/storage").put("directory", dataDirectory(pod).toString());
-            // Heartbeats come twice in this time, and are most of what an idle cluster costs.
+            // A leader sends two heartbeats in this time, so a longer timeout saves CPU in an idle cluster.
             config.withObject("/raft").putIfAbsent("election-timeout", TextNode.valueOf("4s"));
             config.withObject("/network")
                     .put("host", HOST)

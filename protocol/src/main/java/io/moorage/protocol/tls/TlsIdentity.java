@@ -52,8 +52,8 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code ca.crt}: one or more trusted CAs. Only needed to check certificates of others
  * </ul>
  *
- * <p>The files are read again every 5 s. New connections use what was read last; existing ones stay
- * as they are. Files that cannot be used, such as a new certificate whose key is not written yet, leave the previous
+ * <p>This class reloads the files every 5 s. New connections use the reloaded certificates; open connections keep
+ * theirs. Files that cannot be used, such as a new certificate whose key is not written yet, leave the previous
  * state in force. Thread-safe.
  *
  * <p>The key and trust managers are grpc-java's, but this class reloads the files itself: grpc-java accepts a certificate and a key that do
