@@ -125,6 +125,7 @@ csi:
   kubeletDirectory: /var/lib/kubelet
   # StorageClasses to create, each for a StorageCluster in a watched namespace.
   # - {name: moorage, cluster: main, clusterNamespace: storage}
+  # - {name: archive, cluster: main, clusterNamespace: storage, erasureCoding: Auto}
   # - {name: scratch, cluster: main, clusterNamespace: storage, reclaimPolicy: Delete, exclusive: true, volumeSpec: {replicas: 1}}
   storageClasses: []
   # If true, claims can have VolumeSnapshots. Kubernetes must have their definitions and the snapshot controller.

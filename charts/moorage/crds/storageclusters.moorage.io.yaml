@@ -1971,76 +1971,20 @@ spec:
                             items:
                               properties:
                                 awsElasticBlockStore:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    partition:
-                                      maximum: 2147483647
-                                      minimum: 0
-                                      type: integer
-                                    readOnly:
-                                      type: boolean
-                                    volumeID:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 azureDisk:
-                                  properties:
-                                    cachingMode:
-                                      type: string
-                                    diskName:
-                                      type: string
-                                    diskURI:
-                                      type: string
-                                    fsType:
-                                      type: string
-                                    kind:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 azureFile:
-                                  properties:
-                                    readOnly:
-                                      type: boolean
-                                    secretName:
-                                      type: string
-                                    shareName:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 cephfs:
-                                  properties:
-                                    monitors:
-                                      items:
-                                        type: string
-                                      type: array
-                                    path:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    secretFile:
-                                      type: string
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
-                                    user:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 cinder:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
-                                    volumeID:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 configMap:
                                   properties:
                                     defaultMode:
@@ -2272,80 +2216,23 @@ spec:
                                       type: object
                                   type: object
                                 fc:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    lun:
-                                      maximum: 2147483647
-                                      minimum: 0
-                                      type: integer
-                                    readOnly:
-                                      type: boolean
-                                    targetWWNs:
-                                      items:
-                                        type: string
-                                      type: array
-                                    wwids:
-                                      items:
-                                        type: string
-                                      type: array
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 flexVolume:
-                                  properties:
-                                    driver:
-                                      type: string
-                                    fsType:
-                                      type: string
-                                    options:
-                                      additionalProperties:
-                                        type: string
-                                      type: object
-                                    readOnly:
-                                      type: boolean
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 flocker:
-                                  properties:
-                                    datasetName:
-                                      type: string
-                                    datasetUUID:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 gcePersistentDisk:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    partition:
-                                      maximum: 2147483647
-                                      minimum: 0
-                                      type: integer
-                                    pdName:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 gitRepo:
-                                  properties:
-                                    directory:
-                                      type: string
-                                    repository:
-                                      type: string
-                                    revision:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 glusterfs:
-                                  properties:
-                                    endpoints:
-                                      type: string
-                                    path:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 hostPath:
                                   properties:
                                     path:
@@ -2361,37 +2248,8 @@ spec:
                                       type: string
                                   type: object
                                 iscsi:
-                                  properties:
-                                    chapAuthDiscovery:
-                                      type: boolean
-                                    chapAuthSession:
-                                      type: boolean
-                                    fsType:
-                                      type: string
-                                    initiatorName:
-                                      type: string
-                                    iqn:
-                                      type: string
-                                    iscsiInterface:
-                                      type: string
-                                    lun:
-                                      maximum: 2147483647
-                                      minimum: 0
-                                      type: integer
-                                    portals:
-                                      items:
-                                        type: string
-                                      type: array
-                                    readOnly:
-                                      type: boolean
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
-                                    targetPortal:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 name:
                                   type: string
                                 nfs:
@@ -2411,21 +2269,11 @@ spec:
                                       type: boolean
                                   type: object
                                 photonPersistentDisk:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    pdID:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 portworxVolume:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    volumeID:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 projected:
                                   properties:
                                     defaultMode:
@@ -2567,70 +2415,14 @@ spec:
                                       type: array
                                   type: object
                                 quobyte:
-                                  properties:
-                                    group:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    registry:
-                                      type: string
-                                    tenant:
-                                      type: string
-                                    user:
-                                      type: string
-                                    volume:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 rbd:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    image:
-                                      type: string
-                                    keyring:
-                                      type: string
-                                    monitors:
-                                      items:
-                                        type: string
-                                      type: array
-                                    pool:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
-                                    user:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 scaleIO:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    gateway:
-                                      type: string
-                                    protectionDomain:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
-                                    sslEnabled:
-                                      type: boolean
-                                    storageMode:
-                                      type: string
-                                    storagePool:
-                                      type: string
-                                    system:
-                                      type: string
-                                    volumeName:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 secret:
                                   properties:
                                     defaultMode:
@@ -2656,32 +2448,11 @@ spec:
                                       type: string
                                   type: object
                                 storageos:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
-                                    volumeName:
-                                      type: string
-                                    volumeNamespace:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 vsphereVolume:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    storagePolicyID:
-                                      type: string
-                                    storagePolicyName:
-                                      type: string
-                                    volumePath:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                               required:
                               - name
                               type: object
@@ -5029,76 +4800,20 @@ spec:
                         items:
                           properties:
                             awsElasticBlockStore:
-                              properties:
-                                fsType:
-                                  type: string
-                                partition:
-                                  maximum: 2147483647
-                                  minimum: 0
-                                  type: integer
-                                readOnly:
-                                  type: boolean
-                                volumeID:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             azureDisk:
-                              properties:
-                                cachingMode:
-                                  type: string
-                                diskName:
-                                  type: string
-                                diskURI:
-                                  type: string
-                                fsType:
-                                  type: string
-                                kind:
-                                  type: string
-                                readOnly:
-                                  type: boolean
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             azureFile:
-                              properties:
-                                readOnly:
-                                  type: boolean
-                                secretName:
-                                  type: string
-                                shareName:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             cephfs:
-                              properties:
-                                monitors:
-                                  items:
-                                    type: string
-                                  type: array
-                                path:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                secretFile:
-                                  type: string
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
-                                user:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             cinder:
-                              properties:
-                                fsType:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
-                                volumeID:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             configMap:
                               properties:
                                 defaultMode:
@@ -5330,80 +5045,23 @@ spec:
                                   type: object
                               type: object
                             fc:
-                              properties:
-                                fsType:
-                                  type: string
-                                lun:
-                                  maximum: 2147483647
-                                  minimum: 0
-                                  type: integer
-                                readOnly:
-                                  type: boolean
-                                targetWWNs:
-                                  items:
-                                    type: string
-                                  type: array
-                                wwids:
-                                  items:
-                                    type: string
-                                  type: array
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             flexVolume:
-                              properties:
-                                driver:
-                                  type: string
-                                fsType:
-                                  type: string
-                                options:
-                                  additionalProperties:
-                                    type: string
-                                  type: object
-                                readOnly:
-                                  type: boolean
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             flocker:
-                              properties:
-                                datasetName:
-                                  type: string
-                                datasetUUID:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             gcePersistentDisk:
-                              properties:
-                                fsType:
-                                  type: string
-                                partition:
-                                  maximum: 2147483647
-                                  minimum: 0
-                                  type: integer
-                                pdName:
-                                  type: string
-                                readOnly:
-                                  type: boolean
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             gitRepo:
-                              properties:
-                                directory:
-                                  type: string
-                                repository:
-                                  type: string
-                                revision:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             glusterfs:
-                              properties:
-                                endpoints:
-                                  type: string
-                                path:
-                                  type: string
-                                readOnly:
-                                  type: boolean
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             hostPath:
                               properties:
                                 path:
@@ -5419,37 +5077,8 @@ spec:
                                   type: string
                               type: object
                             iscsi:
-                              properties:
-                                chapAuthDiscovery:
-                                  type: boolean
-                                chapAuthSession:
-                                  type: boolean
-                                fsType:
-                                  type: string
-                                initiatorName:
-                                  type: string
-                                iqn:
-                                  type: string
-                                iscsiInterface:
-                                  type: string
-                                lun:
-                                  maximum: 2147483647
-                                  minimum: 0
-                                  type: integer
-                                portals:
-                                  items:
-                                    type: string
-                                  type: array
-                                readOnly:
-                                  type: boolean
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
-                                targetPortal:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             name:
                               type: string
                             nfs:
@@ -5469,21 +5098,11 @@ spec:
                                   type: boolean
                               type: object
                             photonPersistentDisk:
-                              properties:
-                                fsType:
-                                  type: string
-                                pdID:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             portworxVolume:
-                              properties:
-                                fsType:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                volumeID:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             projected:
                               properties:
                                 defaultMode:
@@ -5625,70 +5244,14 @@ spec:
                                   type: array
                               type: object
                             quobyte:
-                              properties:
-                                group:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                registry:
-                                  type: string
-                                tenant:
-                                  type: string
-                                user:
-                                  type: string
-                                volume:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             rbd:
-                              properties:
-                                fsType:
-                                  type: string
-                                image:
-                                  type: string
-                                keyring:
-                                  type: string
-                                monitors:
-                                  items:
-                                    type: string
-                                  type: array
-                                pool:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
-                                user:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             scaleIO:
-                              properties:
-                                fsType:
-                                  type: string
-                                gateway:
-                                  type: string
-                                protectionDomain:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
-                                sslEnabled:
-                                  type: boolean
-                                storageMode:
-                                  type: string
-                                storagePool:
-                                  type: string
-                                system:
-                                  type: string
-                                volumeName:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             secret:
                               properties:
                                 defaultMode:
@@ -5714,32 +5277,11 @@ spec:
                                   type: string
                               type: object
                             storageos:
-                              properties:
-                                fsType:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
-                                volumeName:
-                                  type: string
-                                volumeNamespace:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             vsphereVolume:
-                              properties:
-                                fsType:
-                                  type: string
-                                storagePolicyID:
-                                  type: string
-                                storagePolicyName:
-                                  type: string
-                                volumePath:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                           required:
                           - name
                           type: object
@@ -5768,6 +5310,14 @@ spec:
                     x-kubernetes-validations:
                     - message: "must be 0 or a quantity of at least 1Mi, such as 50Mi"
                       rule: isQuantity(string(self)) && (quantity(string(self)).compareTo(quantity('0')) == 0 || quantity(string(self)).compareTo(quantity('1Mi')) >= 0)
+                  codeAfter:
+                    default: 1h
+                    description: "How old data must be before erasure coding replaces its copies. Younger data is often overwritten or deleted. Defaults to 1h. Must be a duration from 0s to 8760h, such as 1h."
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: "must be a duration from 0s to 8760h, such as 1h"
+                      rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) <= duration('8760h')"
                 type: object
               resources:
                 description: "CPU and memory of each storage node, as resources of a container. If omitted, it requests 250m CPU and 1Gi memory, with a limit of 1Gi memory."
@@ -6253,6 +5803,8 @@ spec:
                       type: string
                     dedicated:
                       type: boolean
+                    erasureCode:
+                      type: string
                     formerIds:
                       items:
                         type: string
@@ -6302,6 +5854,23 @@ spec:
                 x-kubernetes-list-map-keys:
                 - id
                 x-kubernetes-list-type: map
+              healing:
+                description: Copies and shards that storage nodes are fetching again. Absent if none is missing.
+                properties:
+                  message:
+                    type: string
+                  movedBytes:
+                    format: int64
+                    type: integer
+                  remainingBytes:
+                    format: int64
+                    type: integer
+                  remainingSeconds:
+                    type: integer
+                  startTime:
+                    format: date-time
+                    type: string
+                type: object
               image:
                 description: Container image of the storage nodes. Absent while they run different ones.
                 type: string
@@ -8413,76 +7982,20 @@ spec:
                             items:
                               properties:
                                 awsElasticBlockStore:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    partition:
-                                      maximum: 2147483647
-                                      minimum: 0
-                                      type: integer
-                                    readOnly:
-                                      type: boolean
-                                    volumeID:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 azureDisk:
-                                  properties:
-                                    cachingMode:
-                                      type: string
-                                    diskName:
-                                      type: string
-                                    diskURI:
-                                      type: string
-                                    fsType:
-                                      type: string
-                                    kind:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 azureFile:
-                                  properties:
-                                    readOnly:
-                                      type: boolean
-                                    secretName:
-                                      type: string
-                                    shareName:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 cephfs:
-                                  properties:
-                                    monitors:
-                                      items:
-                                        type: string
-                                      type: array
-                                    path:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    secretFile:
-                                      type: string
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
-                                    user:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 cinder:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
-                                    volumeID:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 configMap:
                                   properties:
                                     defaultMode:
@@ -8714,80 +8227,23 @@ spec:
                                       type: object
                                   type: object
                                 fc:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    lun:
-                                      maximum: 2147483647
-                                      minimum: 0
-                                      type: integer
-                                    readOnly:
-                                      type: boolean
-                                    targetWWNs:
-                                      items:
-                                        type: string
-                                      type: array
-                                    wwids:
-                                      items:
-                                        type: string
-                                      type: array
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 flexVolume:
-                                  properties:
-                                    driver:
-                                      type: string
-                                    fsType:
-                                      type: string
-                                    options:
-                                      additionalProperties:
-                                        type: string
-                                      type: object
-                                    readOnly:
-                                      type: boolean
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 flocker:
-                                  properties:
-                                    datasetName:
-                                      type: string
-                                    datasetUUID:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 gcePersistentDisk:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    partition:
-                                      maximum: 2147483647
-                                      minimum: 0
-                                      type: integer
-                                    pdName:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 gitRepo:
-                                  properties:
-                                    directory:
-                                      type: string
-                                    repository:
-                                      type: string
-                                    revision:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 glusterfs:
-                                  properties:
-                                    endpoints:
-                                      type: string
-                                    path:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 hostPath:
                                   properties:
                                     path:
@@ -8803,37 +8259,8 @@ spec:
                                       type: string
                                   type: object
                                 iscsi:
-                                  properties:
-                                    chapAuthDiscovery:
-                                      type: boolean
-                                    chapAuthSession:
-                                      type: boolean
-                                    fsType:
-                                      type: string
-                                    initiatorName:
-                                      type: string
-                                    iqn:
-                                      type: string
-                                    iscsiInterface:
-                                      type: string
-                                    lun:
-                                      maximum: 2147483647
-                                      minimum: 0
-                                      type: integer
-                                    portals:
-                                      items:
-                                        type: string
-                                      type: array
-                                    readOnly:
-                                      type: boolean
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
-                                    targetPortal:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 name:
                                   type: string
                                 nfs:
@@ -8853,21 +8280,11 @@ spec:
                                       type: boolean
                                   type: object
                                 photonPersistentDisk:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    pdID:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 portworxVolume:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    volumeID:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 projected:
                                   properties:
                                     defaultMode:
@@ -9009,70 +8426,14 @@ spec:
                                       type: array
                                   type: object
                                 quobyte:
-                                  properties:
-                                    group:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    registry:
-                                      type: string
-                                    tenant:
-                                      type: string
-                                    user:
-                                      type: string
-                                    volume:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 rbd:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    image:
-                                      type: string
-                                    keyring:
-                                      type: string
-                                    monitors:
-                                      items:
-                                        type: string
-                                      type: array
-                                    pool:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
-                                    user:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 scaleIO:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    gateway:
-                                      type: string
-                                    protectionDomain:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
-                                    sslEnabled:
-                                      type: boolean
-                                    storageMode:
-                                      type: string
-                                    storagePool:
-                                      type: string
-                                    system:
-                                      type: string
-                                    volumeName:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 secret:
                                   properties:
                                     defaultMode:
@@ -9098,32 +8459,11 @@ spec:
                                       type: string
                                   type: object
                                 storageos:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    readOnly:
-                                      type: boolean
-                                    secretRef:
-                                      properties:
-                                        name:
-                                          type: string
-                                      type: object
-                                    volumeName:
-                                      type: string
-                                    volumeNamespace:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                                 vsphereVolume:
-                                  properties:
-                                    fsType:
-                                      type: string
-                                    storagePolicyID:
-                                      type: string
-                                    storagePolicyName:
-                                      type: string
-                                    volumePath:
-                                      type: string
                                   type: object
+                                  x-kubernetes-preserve-unknown-fields: true
                               required:
                               - name
                               type: object
@@ -11378,76 +10718,20 @@ spec:
                         items:
                           properties:
                             awsElasticBlockStore:
-                              properties:
-                                fsType:
-                                  type: string
-                                partition:
-                                  maximum: 2147483647
-                                  minimum: 0
-                                  type: integer
-                                readOnly:
-                                  type: boolean
-                                volumeID:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             azureDisk:
-                              properties:
-                                cachingMode:
-                                  type: string
-                                diskName:
-                                  type: string
-                                diskURI:
-                                  type: string
-                                fsType:
-                                  type: string
-                                kind:
-                                  type: string
-                                readOnly:
-                                  type: boolean
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             azureFile:
-                              properties:
-                                readOnly:
-                                  type: boolean
-                                secretName:
-                                  type: string
-                                shareName:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             cephfs:
-                              properties:
-                                monitors:
-                                  items:
-                                    type: string
-                                  type: array
-                                path:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                secretFile:
-                                  type: string
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
-                                user:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             cinder:
-                              properties:
-                                fsType:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
-                                volumeID:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             configMap:
                               properties:
                                 defaultMode:
@@ -11679,80 +10963,23 @@ spec:
                                   type: object
                               type: object
                             fc:
-                              properties:
-                                fsType:
-                                  type: string
-                                lun:
-                                  maximum: 2147483647
-                                  minimum: 0
-                                  type: integer
-                                readOnly:
-                                  type: boolean
-                                targetWWNs:
-                                  items:
-                                    type: string
-                                  type: array
-                                wwids:
-                                  items:
-                                    type: string
-                                  type: array
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             flexVolume:
-                              properties:
-                                driver:
-                                  type: string
-                                fsType:
-                                  type: string
-                                options:
-                                  additionalProperties:
-                                    type: string
-                                  type: object
-                                readOnly:
-                                  type: boolean
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             flocker:
-                              properties:
-                                datasetName:
-                                  type: string
-                                datasetUUID:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             gcePersistentDisk:
-                              properties:
-                                fsType:
-                                  type: string
-                                partition:
-                                  maximum: 2147483647
-                                  minimum: 0
-                                  type: integer
-                                pdName:
-                                  type: string
-                                readOnly:
-                                  type: boolean
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             gitRepo:
-                              properties:
-                                directory:
-                                  type: string
-                                repository:
-                                  type: string
-                                revision:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             glusterfs:
-                              properties:
-                                endpoints:
-                                  type: string
-                                path:
-                                  type: string
-                                readOnly:
-                                  type: boolean
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             hostPath:
                               properties:
                                 path:
@@ -11768,37 +10995,8 @@ spec:
                                   type: string
                               type: object
                             iscsi:
-                              properties:
-                                chapAuthDiscovery:
-                                  type: boolean
-                                chapAuthSession:
-                                  type: boolean
-                                fsType:
-                                  type: string
-                                initiatorName:
-                                  type: string
-                                iqn:
-                                  type: string
-                                iscsiInterface:
-                                  type: string
-                                lun:
-                                  maximum: 2147483647
-                                  minimum: 0
-                                  type: integer
-                                portals:
-                                  items:
-                                    type: string
-                                  type: array
-                                readOnly:
-                                  type: boolean
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
-                                targetPortal:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             name:
                               type: string
                             nfs:
@@ -11818,21 +11016,11 @@ spec:
                                   type: boolean
                               type: object
                             photonPersistentDisk:
-                              properties:
-                                fsType:
-                                  type: string
-                                pdID:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             portworxVolume:
-                              properties:
-                                fsType:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                volumeID:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             projected:
                               properties:
                                 defaultMode:
@@ -11974,70 +11162,14 @@ spec:
                                   type: array
                               type: object
                             quobyte:
-                              properties:
-                                group:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                registry:
-                                  type: string
-                                tenant:
-                                  type: string
-                                user:
-                                  type: string
-                                volume:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             rbd:
-                              properties:
-                                fsType:
-                                  type: string
-                                image:
-                                  type: string
-                                keyring:
-                                  type: string
-                                monitors:
-                                  items:
-                                    type: string
-                                  type: array
-                                pool:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
-                                user:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             scaleIO:
-                              properties:
-                                fsType:
-                                  type: string
-                                gateway:
-                                  type: string
-                                protectionDomain:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
-                                sslEnabled:
-                                  type: boolean
-                                storageMode:
-                                  type: string
-                                storagePool:
-                                  type: string
-                                system:
-                                  type: string
-                                volumeName:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             secret:
                               properties:
                                 defaultMode:
@@ -12063,32 +11195,11 @@ spec:
                                   type: string
                               type: object
                             storageos:
-                              properties:
-                                fsType:
-                                  type: string
-                                readOnly:
-                                  type: boolean
-                                secretRef:
-                                  properties:
-                                    name:
-                                      type: string
-                                  type: object
-                                volumeName:
-                                  type: string
-                                volumeNamespace:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             vsphereVolume:
-                              properties:
-                                fsType:
-                                  type: string
-                                storagePolicyID:
-                                  type: string
-                                storagePolicyName:
-                                  type: string
-                                volumePath:
-                                  type: string
                               type: object
+                              x-kubernetes-preserve-unknown-fields: true
                           required:
                           - name
                           type: object
@@ -12112,6 +11223,13 @@ spec:
                     x-kubernetes-validations:
                     - message: "must be 0 or a quantity of at least 1Mi, such as 50Mi"
                       rule: isQuantity(string(self)) && (quantity(string(self)).compareTo(quantity('0')) == 0 || quantity(string(self)).compareTo(quantity('1Mi')) >= 0)
+                  codeAfter:
+                    default: 1h
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: "must be a duration from 0s to 8760h, such as 1h"
+                      rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) <= duration('8760h')"
                 type: object
               resources:
                 properties:
@@ -12523,6 +11641,8 @@ spec:
                       type: string
                     dedicated:
                       type: boolean
+                    erasureCode:
+                      type: string
                     formerIds:
                       items:
                         type: string
@@ -12572,6 +11692,22 @@ spec:
                 x-kubernetes-list-map-keys:
                 - id
                 x-kubernetes-list-type: map
+              healing:
+                properties:
+                  message:
+                    type: string
+                  movedBytes:
+                    format: int64
+                    type: integer
+                  remainingBytes:
+                    format: int64
+                    type: integer
+                  remainingSeconds:
+                    type: integer
+                  startTime:
+                    format: date-time
+                    type: string
+                type: object
               image:
                 type: string
               lastScaleTime:

@@ -367,6 +367,13 @@ spec:
                 x-kubernetes-validations:
                 - message: must have exactly one of keySecretRef and vault
                   rule: has(self.keySecretRef) != has(self.vault)
+              erasureCoding:
+                description: "Replaces the copies of older data by shards, each on another storage node. k+m, such as 4+2, takes (k+m)/k times the size, needs k+m nodes, and survives m lost disks. Auto chooses 2+2, 3+2 or 4+2 by the nodes and zones. Names, and data below 256 KiB, keep their copies. Can change while the volume is in use; Off restores the copies. If omitted, Off. Must be Auto, Off in quotes, or k+m with k from 2 to 8 and m 1 or 2, such as 4+2."
+                maxLength: 16
+                type: string
+                x-kubernetes-validations:
+                - message: "must be Auto, Off in quotes, or k+m with k from 2 to 8 and m 1 or 2, such as 4+2"
+                  rule: "self.matches(r'^(Auto|Off|[2-8][+][12])$')"
               historyWindow:
                 description: "How long every earlier state of the volume can be read and restored. Replaced and deleted data keeps its space for that long, and does not count towards size. The data of a deleted Volume also stays at least that long. If omitted, the volume keeps the window that it has; a new volume has none. 0s closes the window and discards its history. Must be a duration from 0s to 8760h, such as 24h."
                 maxLength: 32
@@ -1082,6 +1089,41 @@ spec:
               entries:
                 description: "Number of files, objects, keys and directories."
                 type: integer
+              erasureCoding:
+                description: "Absent unless the volume has an erasure code, or data that is still coded."
+                properties:
+                  bytes:
+                    description: What may be lost now without losing a byte.
+                    properties:
+                      disks:
+                        description: Number of disks or storage nodes.
+                        type: integer
+                      zones:
+                        description: Number of whole zones.
+                        type: integer
+                    type: object
+                  code:
+                    description: "The code in effect, such as 4+2. Absent while coded data returns to copies."
+                    type: string
+                  codedBytes:
+                    description: The part of usedBytes that is stored as shards.
+                    format: int64
+                    type: integer
+                  names:
+                    description: "What may be lost now without stopping the volume. Names, small files and keys need a majority of spec.replicas."
+                    properties:
+                      disks:
+                        description: Number of disks or storage nodes.
+                        type: integer
+                      zones:
+                        description: Number of whole zones.
+                        type: integer
+                    type: object
+                  savedBytes:
+                    description: "Disk space that copies would take in addition, on all nodes together, in bytes."
+                    format: int64
+                    type: integer
+                type: object
               formerGroup:
                 description: Id of the shared Raft group that the volume left when it was encrypted.
                 type: string
@@ -1561,6 +1603,13 @@ spec:
                 x-kubernetes-validations:
                 - message: must have exactly one of keySecretRef and vault
                   rule: has(self.keySecretRef) != has(self.vault)
+              erasureCoding:
+                description: "Replaces the copies of older data by shards, each on another storage node. k+m, such as 4+2, takes (k+m)/k times the size, needs k+m nodes, and survives m lost disks. Auto chooses 2+2, 3+2 or 4+2 by the nodes and zones. Names, and data below 256 KiB, keep their copies. Can change while the volume is in use; Off restores the copies. If omitted, Off. Must be Auto, Off in quotes, or k+m with k from 2 to 8 and m 1 or 2, such as 4+2."
+                maxLength: 16
+                type: string
+                x-kubernetes-validations:
+                - message: "must be Auto, Off in quotes, or k+m with k from 2 to 8 and m 1 or 2, such as 4+2"
+                  rule: "self.matches(r'^(Auto|Off|[2-8][+][12])$')"
               historyWindow:
                 description: "How long every earlier state of the volume can be read and restored. Replaced and deleted data keeps its space for that long, and does not count towards size. The data of a deleted Volume also stays at least that long. If omitted, the volume keeps the window that it has; a new volume has none. 0s closes the window and discards its history. Must be a duration from 0s to 8760h, such as 24h."
                 maxLength: 32
@@ -2276,6 +2325,41 @@ spec:
               entries:
                 description: "Number of files, objects, keys and directories."
                 type: integer
+              erasureCoding:
+                description: "Absent unless the volume has an erasure code, or data that is still coded."
+                properties:
+                  bytes:
+                    description: What may be lost now without losing a byte.
+                    properties:
+                      disks:
+                        description: Number of disks or storage nodes.
+                        type: integer
+                      zones:
+                        description: Number of whole zones.
+                        type: integer
+                    type: object
+                  code:
+                    description: "The code in effect, such as 4+2. Absent while coded data returns to copies."
+                    type: string
+                  codedBytes:
+                    description: The part of usedBytes that is stored as shards.
+                    format: int64
+                    type: integer
+                  names:
+                    description: "What may be lost now without stopping the volume. Names, small files and keys need a majority of spec.replicas."
+                    properties:
+                      disks:
+                        description: Number of disks or storage nodes.
+                        type: integer
+                      zones:
+                        description: Number of whole zones.
+                        type: integer
+                    type: object
+                  savedBytes:
+                    description: "Disk space that copies would take in addition, on all nodes together, in bytes."
+                    format: int64
+                    type: integer
+                type: object
               formerGroup:
                 description: Id of the shared Raft group that the volume left when it was encrypted.
                 type: string

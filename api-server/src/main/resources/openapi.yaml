@@ -101,6 +101,7 @@ paths:
                   lostExtents: {type: integer, description: Extents that their group does not hold any more}
                   leftOverExtents: {type: integer, description: Extents that other groups have held for more than a day and nothing refers to}
                   coldExtents: {type: integer, description: Extents in cold stores. Missing objects are among the faults}
+                  unreadableKeys: {type: array, items: {type: string}, description: The first 100 files with bytes that no replica can provide}
                   faults: {type: array, items: {type: string}, description: Wrong reference counts and usage counters; at most 100}
         default: {$ref: '#/components/responses/Problem'}
   /storage/snapshot:
@@ -699,6 +700,7 @@ components:
         consistency: {enum: [strong, quorum, eventual]}
         compression: {enum: [none, lz4, zstd], description: 'If omitted, lz4 for a new volume, else unchanged'}
         deduplication: {type: boolean}
+        erasureCoding: {type: string, description: 'auto, off, or k+m such as 4+2. Refused if the cluster has too few nodes. If omitted, off for a new volume, else unchanged'}
         mountable: {type: boolean, description: The keys form a tree that can be mounted. Cannot be turned off}
         labels: {type: object, additionalProperties: {type: string}}
     VolumeChange:
@@ -713,6 +715,7 @@ components:
         consistency: {enum: [strong, quorum, eventual]}
         compression: {enum: [none, lz4, zstd], description: 'If omitted, lz4 for a new volume, else unchanged'}
         deduplication: {type: boolean}
+        erasureCoding: {type: string, description: 'auto, off, or k+m such as 4+2. Refused if the cluster has too few nodes. If omitted, off for a new volume, else unchanged'}
         mountable: {type: boolean, description: The keys form a tree that can be mounted. Cannot be turned off}
         labels: {type: object, additionalProperties: {type: string}}
     NewSnapshot:
@@ -805,6 +808,15 @@ components:
         consistency: {enum: [strong, quorum, eventual]}
         compression: {enum: [none, lz4, zstd]}
         deduplication: {type: boolean}
+        erasureCoding: {type: string, description: 'auto, off, or k+m'}
+        redundancy:
+          type: object
+          properties:
+            code: {type: [string, 'null'], description: The erasure code in effect}
+            codedBytes: {type: integer, description: The part of usage.storedBytes that is stored as shards}
+            savedBytes: {type: integer, description: Disk space that copies would take in addition}
+            bytes: {type: object, description: What may be lost now without losing a byte, properties: {disks: {type: integer}, zones: {type: integer}}}
+            names: {type: object, description: What may be lost now without stopping the volume, properties: {disks: {type: integer}, zones: {type: integer}}}
         mountable: {type: boolean}
         publicAccess: {type: string, description: 'Only in answers to GET: what opens the volume to everybody; empty if nothing does'}
         tree: {type: object, description: 'Only if mountable', properties: {ready: {type: boolean}, misfits: {type: integer, description: Keys that did not fit into the tree when it was built}}}

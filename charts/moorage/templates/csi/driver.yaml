@@ -38,6 +38,9 @@ parameters:
   {{- if .exclusive }}
   exclusive: "true"
   {{- end }}
+  {{- with .erasureCoding }}
+  erasureCoding: {{ . | quote }}
+  {{- end }}
   {{- with .volumeSpec }}
   volumeSpec: {{ toJson . | quote }}
   {{- end }}

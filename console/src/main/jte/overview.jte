@@ -17,6 +17,7 @@
           <h1>${findings.isEmpty() ? "All is well" : tone.equals("bad") ? "Some requests fail" : "Working, but needs attention"}</h1>
           <p class="muted">
             Cluster ${cluster.name()}@if(findings.isEmpty()) serves reads and writes, and every replica is up to date.@else in namespace ${cluster.namespace()}.@endif
+            @if(!page.health().healing().isEmpty())${Words.sentence(page.health().healing())}@endif
             @if(!page.health().rebalancing().isEmpty())${Words.sentence(page.health().rebalancing())}@endif
           </p>
         </div>

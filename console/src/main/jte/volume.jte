@@ -18,7 +18,7 @@
     <dl class="tiles">
       <div><dt>Size</dt><dd>${Words.bytes(usage.bytes())}<small>${volume.quota().bytes() > 0 ? Words.percent(usage.bytes(), volume.quota().bytes()) + "% of its quota of " + Words.bytes(volume.quota().bytes()) : "No quota"}</small></dd></div>
       <div><dt>Entries</dt><dd>${Words.number(usage.entries())}<small>${volume.quota().entries() > 0 ? "of at most " + Words.number(volume.quota().entries()) : "Files, objects and keys"}</small></dd></div>
-      <div><dt>On each replica</dt><dd>${Words.bytes(usage.storedBytes())}<small>${usage.coldBytes() > 0 ? "and " + Words.bytes(usage.coldBytes()) + " in a cold store" : usage.borrowedBytes() > 0 ? "and " + Words.bytes(usage.borrowedBytes()) + " shared with its source" : "With snapshots and history"}</small></dd></div>
+      <div><dt>${volume.redundancy().codedBytes() > 0 ? "Before copies and parity" : "On each replica"}</dt><dd>${Words.bytes(usage.storedBytes())}<small>${usage.coldBytes() > 0 ? "and " + Words.bytes(usage.coldBytes()) + " in a cold store" : usage.borrowedBytes() > 0 ? "and " + Words.bytes(usage.borrowedBytes()) + " shared with its source" : "With snapshots and history"}</small></dd></div>
       <div><dt>Saved</dt><dd>${Words.percent(usage.savedBytes(), usage.bytes())}%<small>${volume.compression().equals("none") ? volume.deduplication() ? Words.bytes(usage.savedBytes()) + " by deduplication" : "Compression is off" : Words.bytes(usage.savedBytes()) + " by " + volume.compression() + (volume.deduplication() ? " and deduplication" : "")}</small></dd></div>
     </dl>
     <div class="grid">
@@ -86,6 +86,8 @@
         <h2>Details</h2>
         <dl class="facts">
           @if(volume.createdAt() != null)<dt>Created</dt><dd>@template.parts.clock(volume.createdAt())</dd>@endif
+          @if(volume.redundancy().code() != null || volume.redundancy().codedBytes() > 0)<dt>Erasure coding</dt><dd>${volume.redundancy().code() == null ? "Off" : volume.redundancy().code()}: ${Words.bytes(volume.redundancy().codedBytes())} coded, ${Words.bytes(volume.redundancy().savedBytes())} of disk saved</dd>@endif
+          <dt>May lose</dt><dd>${io.moorage.console.volumes.ListedVolume.Coding.describe(volume.redundancy().bytes())} for bytes, ${io.moorage.console.volumes.ListedVolume.Coding.describe(volume.redundancy().names())} for names</dd>
           <dt>History window</dt><dd>${volume.historyWindowSeconds() > 0 ? Words.span(volume.historyWindowSeconds()) : "None"}</dd>
           <dt>Versioning</dt><dd>${volume.versioning()}</dd>
           <dt>Consistency</dt><dd>${volume.consistency()}</dd>

@@ -7,7 +7,7 @@
 @else
   <label>${setting.label()}
     @if(setting.kind() == VolumeSetting.Kind.CHOICE)
-      <select name="${setting.pointer()}">@template.parts.options(setting.choices(), value)</select>
+      <select name="${setting.pointer()}">@template.parts.options(setting.choicesWith(value), value)</select>
     @else
       <input name="${setting.pointer()}" value="${value}" placeholder="None" spellcheck="false">
     @endif

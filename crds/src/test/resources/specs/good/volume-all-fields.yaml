@@ -15,6 +15,7 @@ spec:
   compression: Zstd
   compressionOptions: {level: 3, minSize: 128Ki, excludedMediaTypes: [video/*]}
   deduplication: true
+  erasureCoding: 4+2
   encryption:
     keySecretRef:
       name: photos-key

@@ -17,6 +17,7 @@ import io.moorage.client.transfer.ContentWriter;
 import io.moorage.client.transfer.ExtentJoiner;
 import io.moorage.client.transfer.StoredReader;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.bulk.BulkChannel;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
@@ -172,5 +173,10 @@ public final class MoorageClient implements AutoCloseable {
         changes.close();
         calls.close();
         channels.close();
+    }
+
+    /** Returns the connection for the extents of a storage node. @param address host:port */
+    public BulkChannel bulkChannel(String address) {
+        return channels.bulk(address);
     }
 }

@@ -2,6 +2,7 @@ package io.moorage.client;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import io.moorage.client.VolumeStore.UnreadableEntries;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.rpc.CallFailure;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
@@ -11,6 +12,7 @@ import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Lenders;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
@@ -24,6 +26,7 @@ import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.Volume;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -102,7 +105,7 @@ final class UnreadableSearch {
         return common(answers, silent);
     }
 
-    /** Returns the places of extents that no replica of their group has. */
+    /** Returns the places of extents that no replica of their group has, or that have too few shards. */
     private List<Extent> lostInDataGroups() {
         List<Extent> lost = new ArrayList<>();
         List<Volume> volumes = calls.listVolumes(
@@ -113,25 +116,7 @@ final class UnreadableSearch {
         for (Volume found : new Lenders(volumes).withLenders(volume.id())) {
             for (ExtentPlacement placement : ColdPlaces.inGroups(found)) {
                 GroupId group = directory.current(GroupId.of(placement.getGroupId()));
-                Set<Extent> missing = null;
-                for (Member member : directory
-                        .route(group)
-                        .map(GroupDirectory.Route::members)
-                        .orElse(List.of())) {
-                    try {
-                        List<Extent> here = extents.missing(member, group.toBytes(), found.getOwnerId(), List.of());
-                        if (missing == null) {
-                            missing = new HashSet<>(here);
-                        } else {
-                            missing.retainAll(here);
-                        }
-                    } catch (MoorageException e) {
-                        // A replica that does not answer now may have good copies.
-                        missing = new HashSet<>();
-                        break;
-                    }
-                }
-                for (Extent extent : missing == null ? Set.<Extent>of() : missing) {
+                for (Extent extent : lostIn(group, found.getOwnerId())) {
                     lost.add(extent.toBuilder()
                             .setGroupId(placement.getGroupId())
                             .setOwnerId(found.getOwnerId())
@@ -140,6 +125,34 @@ final class UnreadableSearch {
             }
         }
         return lost;
+    }
+
+    private Collection<Extent> lostIn(GroupId group, long owner) {
+        if (ErasureCode.of(group).isPresent()) {
+            directory.refresh();
+            return directory
+                    .recentSnapshot()
+                    .group(directory.current(group))
+                    .flatMap(GroupSnapshot::shards)
+                    .map(shards -> extents.lackingShards(shards, owner, List.of()))
+                    .orElse(List.of(Extent.getDefaultInstance()));
+        }
+        Set<Extent> missing = null;
+        for (Member member :
+                directory.route(group).map(GroupDirectory.Route::members).orElse(List.of())) {
+            try {
+                List<Extent> here = extents.missing(member, group.toBytes(), owner, List.of());
+                if (missing == null) {
+                    missing = new HashSet<>(here);
+                } else {
+                    missing.retainAll(here);
+                }
+            } catch (MoorageException e) {
+                // A replica that does not answer now may have good copies.
+                return Set.of();
+            }
+        }
+        return missing == null ? Set.of() : missing;
     }
 
     /** Intersects the answers, up to the last key that every replica has searched. */

@@ -11,6 +11,8 @@ import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -19,6 +21,8 @@ import java.util.stream.Stream;
  */
 public final class PromisedSpace {
     private static final BigDecimal MAX_BYTES = BigDecimal.valueOf(Long.MAX_VALUE);
+
+    private static final Pattern CODE = Pattern.compile("([1-9])\\+([1-9])");
 
     private PromisedSpace() {}
 
@@ -44,11 +48,22 @@ public final class PromisedSpace {
                 : bytes(volume.getSpec().size());
     }
 
-    /** The sum of size times replicas. */
+    /** The sum of size times {@link #diskFactor}. */
     public static long totalBytes(Stream<Volume> volumes, ToLongFunction<Volume> sizeBytes) {
-        return (long) volumes.mapToDouble(volume -> (double) sizeBytes.applyAsLong(volume)
-                        * volume.getSpec().replicas())
+        return (long) volumes.mapToDouble(volume -> (double) sizeBytes.applyAsLong(volume) * diskFactor(volume))
                 .sum();
+    }
+
+    /** How many bytes of disk a byte of a volume takes: its replicas, or (k+m)/k once its erasure code k+m is in effect. */
+    public static double diskFactor(Volume volume) {
+        VolumeStatus status = volume.getStatus();
+        Matcher code = CODE.matcher(
+                status == null || status.erasureCoding() == null
+                        ? ""
+                        : String.valueOf(status.erasureCoding().code()));
+        return code.matches()
+                ? 1 + Double.parseDouble(code.group(2)) / Double.parseDouble(code.group(1))
+                : volume.getSpec().replicas();
     }
 
     /**
@@ -75,11 +90,12 @@ public final class PromisedSpace {
      * @param format writes a number of bytes for the message
      */
     public static Optional<String> refusal(
-            StorageCluster cluster, long othersBytes, long sizeBytes, int replicas, LongFunction<String> format) {
+            StorageCluster cluster, long othersBytes, long sizeBytes, double diskFactor, LongFunction<String> format) {
         OptionalLong limit = limitBytes(
                 cluster.getSpec(),
                 cluster.getStatus() == null ? List.of() : cluster.getStatus().nodes());
-        long possible = limit.isEmpty() ? Long.MAX_VALUE : Math.max(0, limit.getAsLong() - othersBytes) / replicas;
+        long possible =
+                limit.isEmpty() ? Long.MAX_VALUE : (long) (Math.max(0, limit.getAsLong() - othersBytes) / diskFactor);
         if (sizeBytes <= possible) {
             return Optional.empty();
         }

@@ -403,8 +403,18 @@ public record StorageClusterSpec(
                     value =
                             "isQuantity(string(self)) && (quantity(string(self)).compareTo(quantity('0')) == 0 || quantity(string(self)).compareTo(quantity('1Mi')) >= 0)",
                     message = "must be 0 or a quantity of at least 1Mi, such as 50Mi")
-            Quantity bytesPerSecond) {
+            Quantity bytesPerSecond,
+
+            @JsonPropertyDescription(
+                    "How old data must be before erasure coding replaces its copies. Younger data is often overwritten or deleted.")
+            @Default("1h")
+            @Size(max = 32)
+            @ValidationRule(
+                    value = ValidationRules.IS_DURATION + " && duration(self) <= duration('8760h')",
+                    message = "must be a duration from 0s to 8760h, such as 1h")
+            String codeAfter) {
         public Rebalancing {
+            codeAfter = codeAfter == null ? "1h" : codeAfter;
             bytesPerSecond = bytesPerSecond == null ? new Quantity("50Mi") : bytesPerSecond;
         }
     }

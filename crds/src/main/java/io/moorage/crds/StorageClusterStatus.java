@@ -77,6 +77,9 @@ public record StorageClusterStatus(
         @JsonPropertyDescription("Data that is moving from full storage nodes to empty ones. Absent if none is.")
         RebalancingStatus rebalancing,
 
+        @JsonPropertyDescription("Copies and shards that storage nodes are fetching again. Absent if none is missing.")
+        RebalancingStatus healing,
+
         @JsonPropertyDescription("host:port at which API servers ask the mover for its jobs.")
         String moverAddress,
 
@@ -258,6 +261,10 @@ public record StorageClusterStatus(
 
             @JsonPropertyDescription("Whether the group belongs to one volume with isolation Dedicated.")
             Boolean dedicated,
+
+            @JsonPropertyDescription(
+                    "Erasure code of a striped group, whose members each store one shard. Absent for copies.")
+            String erasureCode,
 
             @JsonPropertyDescription("Number of volumes in the group.")
             Integer volumes,

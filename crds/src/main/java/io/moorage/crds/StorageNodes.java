@@ -1,5 +1,12 @@
 package io.moorage.crds;
 
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
 /** Names and addresses of a StorageCluster's storage nodes, shared by all modules that look for them. */
 public final class StorageNodes {
     /** Label of every object that belongs to a cluster. The value is the name of the cluster. */
@@ -42,5 +49,36 @@ public final class StorageNodes {
     /** DNS name of a storage node. */
     public static String host(String cluster, String namespace, String node) {
         return node + "." + service(cluster) + "." + namespace + ".svc";
+    }
+
+    /**
+     * Returns the zone of each node that the spec asks for; "" for none. A node that has never answered counts as alone in a zone, if the
+     * others have zones.
+     */
+    public static List<String> zones(StorageCluster cluster) {
+        Map<String, String> known = knownZones(cluster);
+        boolean hasZones = known.values().stream().anyMatch(zone -> !zone.isEmpty());
+        return names(cluster)
+                .map(name -> known.getOrDefault(name, hasZones ? "zone of " + name : ""))
+                .toList();
+    }
+
+    /** Whether all nodes that the spec asks for have answered once. */
+    public static boolean areZonesKnown(StorageCluster cluster) {
+        return names(cluster).allMatch(knownZones(cluster)::containsKey);
+    }
+
+    private static Stream<String> names(StorageCluster cluster) {
+        return IntStream.range(0, cluster.getSpec().nodes())
+                .mapToObj(ordinal -> node(cluster.getMetadata().getName(), ordinal));
+    }
+
+    private static Map<String, String> knownZones(StorageCluster cluster) {
+        Map<String, String> zones = new HashMap<>();
+        Stream.ofNullable(cluster.getStatus())
+                .flatMap(status -> status.nodes().stream())
+                .filter(node -> node.id() != null)
+                .forEach(node -> zones.put(node.name(), Objects.requireNonNullElse(node.zone(), "")));
+        return zones;
     }
 }

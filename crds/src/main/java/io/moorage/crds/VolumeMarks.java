@@ -35,5 +35,8 @@ public final class VolumeMarks {
     /** Annotation that the operator writes: the PersistentVolume for whose reclaim policy it has changed spec.deletionPolicy to Retain. */
     public static final String RETAINED_FOR = "moorage.io/retained-for";
 
+    /** Reason of the condition Degraded: the cluster cannot hold the code that spec.erasureCoding asks for. */
+    public static final String CODE_REFUSED = "ErasureCodeRefused";
+
     private VolumeMarks() {}
 }

@@ -117,6 +117,14 @@ public record VolumeSpec(
         Boolean deduplication,
 
         @JsonPropertyDescription(
+                "Replaces the copies of older data by shards, each on another storage node. k+m, such as 4+2, takes (k+m)/k times the size, needs k+m nodes, and survives m lost disks. Auto chooses 2+2, 3+2 or 4+2 by the nodes and zones. Names, and data below 256 KiB, keep their copies. Can change while the volume is in use; Off restores the copies. If omitted, Off.")
+        @Size(max = 16)
+        @ValidationRule(
+                value = "self.matches(r'^(Auto|Off|[2-8][+][12])$')",
+                message = "must be Auto, Off in quotes, or k+m with k from 2 to 8 and m 1 or 2, such as 4+2")
+        String erasureCoding,
+
+        @JsonPropertyDescription(
                 "Encrypts contents, names and metadata on the disks (AES-256-GCM). The volume gets a Raft group of its own, and its clones share its key. Can be added while the volume is in use. A volume that leaves a shared group for it gets its own copy of the data that it shares with a source or with clones. A clone of an encrypted volume keeps the key of its source while that Volume exists. Removing it decrypts the volume and its clones.")
         Encryption encryption,
 

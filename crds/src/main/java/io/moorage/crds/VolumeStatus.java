@@ -59,6 +59,9 @@ public record VolumeStatus(
                 "Number of extents that have yet to be rewritten after a change of compression, deduplication or key. Absent if there are none.")
         Long outdatedExtents,
 
+        @JsonPropertyDescription("Absent unless the volume has an erasure code, or data that is still coded.")
+        ErasureCodingStatus erasureCoding,
+
         @JsonPropertyDescription("URLs of the volume.") Endpoints endpoints,
 
         @JsonPropertyDescription(
@@ -88,4 +91,33 @@ public record VolumeStatus(
 
             @JsonPropertyDescription("URL of the S3 API, in which the volume is a bucket.")
             String s3) {}
+
+    /** What erasure coding does for a volume. */
+    @RecordBuilder
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    public record ErasureCodingStatus(
+            @JsonPropertyDescription("The code in effect, such as 4+2. Absent while coded data returns to copies.")
+            String code,
+
+            @JsonPropertyDescription("The part of usedBytes that is stored as shards.")
+            Long codedBytes,
+
+            @JsonPropertyDescription("Disk space that copies would take in addition, on all nodes together, in bytes.")
+            Long savedBytes,
+
+            @JsonPropertyDescription("What may be lost now without losing a byte.")
+            Tolerance bytes,
+
+            @JsonPropertyDescription(
+                    "What may be lost now without stopping the volume. Names, small files and keys need a majority of spec.replicas.")
+            Tolerance names) {}
+
+    /** Further losses that are survived in the worst case. */
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    public record Tolerance(
+            @JsonPropertyDescription("Number of disks or storage nodes.")
+            Integer disks,
+
+            @JsonPropertyDescription("Number of whole zones.")
+            Integer zones) {}
 }

@@ -7,7 +7,7 @@ import io.moorage.mover.backup.RestoreJob;
 import io.moorage.mover.jobs.Job;
 import io.moorage.mover.jobs.JobRunner;
 import io.moorage.mover.replication.ReplicationJob;
-import io.moorage.mover.upkeep.ErasureJob;
+import io.moorage.mover.upkeep.ColdPurgeJob;
 import io.moorage.protocol.v1.JobSpec;
 import io.moorage.protocol.v1.JobStatus;
 import java.util.HashMap;
@@ -60,7 +60,7 @@ final class WantedJobs {
             case BACKUP -> List.of(new BackupJob(cluster, latest));
             case RESTORE -> List.of(new RestoreJob(cluster, latest));
             case MAINTENANCE -> List.of(new MaintenanceJob(cluster, latest));
-            case ERASURE -> List.of(new ErasureJob(cluster, spec));
+            case ERASURE -> List.of(new ColdPurgeJob(cluster, spec));
             case REPLICATION -> {
                 ReplicationJob job = new ReplicationJob(cluster, spec);
                 yield List.of(job, job.companion());

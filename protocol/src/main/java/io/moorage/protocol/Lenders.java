@@ -2,6 +2,7 @@ package io.moorage.protocol;
 
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.Volume;
+import io.moorage.protocol.v1.VolumeSpec;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,16 +32,26 @@ public final class Lenders {
                 .toList();
     }
 
-    /** Returns all volumes, with {@code borrower_replicas} and {@code lender_groups} set. */
+    /** Returns all volumes, with {@code borrower_replicas} and {@code lender_groups} set. A tombstone gets the erasure code of its borrowers. */
     public List<Volume> describeAll() {
         Map<Long, Integer> replicas = new HashMap<>();
+        Map<Long, String> codes = new HashMap<>();
         for (Volume borrower : byId.values()) {
             of(borrower)
                     .forEach(lender ->
                             replicas.merge(lender.getId(), borrower.getSpec().getReplicas(), Math::max));
+            if (!borrower.getSpec().getErasureCode().isEmpty()) {
+                of(borrower)
+                        .filter(Volume::hasTombstone)
+                        .forEach(lender -> codes.putIfAbsent(
+                                lender.getId(), borrower.getSpec().getErasureCode()));
+            }
         }
         return byId.values().stream()
                 .map(volume -> volume.toBuilder()
+                        .mergeSpec(VolumeSpec.newBuilder()
+                                .setErasureCode(codes.getOrDefault(volume.getId(), ""))
+                                .build())
                         .setBorrowerReplicas(replicas.getOrDefault(volume.getId(), 0))
                         .addAllLenderGroups(of(volume)
                                 .flatMap(lender -> ColdPlaces.inGroups(lender).stream())

@@ -28,6 +28,9 @@ public final class StoreLimits {
     /** The first store format that has hard links and exclusive mounts, and in which mounts exchange names and share extents. */
     public static final int LINK_FORMAT = 13;
 
+    /** The first store format in which a group stores its redundancy, and can be striped. */
+    public static final int REDUNDANCY_FORMAT = 14;
+
     /** Fits a bucket name and an S3 key of 1024 bytes, and the longer keys of uploads under way. */
     public static final int MAX_KEY_BYTES = 1280;
 

@@ -93,7 +93,7 @@ final class Housekeeping implements AutoCloseable {
         add(LeaderWatch.PERIOD_MS, idleWatchMs, "watching leaders", this::watchLeaders);
         forPeers(1000, "checking free space and failed replicas", this::checkReplicas);
         forPeers(500, "asking for the keys of locked replicas", raft.encrypted()::maintain);
-        forPeers(1000, "downloading missing extents", this::repair);
+        forPeers(1000, "downloading missing extents", () -> forEachReplica(Replica::repair));
         forPeers(SLOW_ROUND_MS, "freeing extents", this::freeExtents);
         everyMillis(60_000, "closing idle checkpoints", checkpoints::closeIdle);
         // Proposed by each group's leader, and applied by all its members.
@@ -148,20 +148,6 @@ final class Housekeeping implements AutoCloseable {
         }
     }
 
-    /** A full disk has no room for missing extents. */
-    private void repair() {
-        forEachReplica(replica -> replica.repair(this::hasRoom));
-    }
-
-    private boolean hasRoom() {
-        try {
-            return space.hasRoomNow();
-        } catch (IOException e) {
-            LOG.warn("cannot read the free space: {}", e.toString());
-            return false;
-        }
-    }
-
     private void freeExtents() {
         boolean isAuditDue = System.nanoTime() - lastAuditNanos
                 > config.extents().auditInterval().toNanos();
@@ -196,12 +182,12 @@ final class Housekeeping implements AutoCloseable {
     /** Sends a hash of the leader's state through the log. A member whose state has another hash at that index halts. */
     private void verifyState(UUID group) {
         GroupStore.Position position = raft.replica(group).store().position();
-        Long former = comparedIndexes.put(group, position.index());
+        Long former = comparedIndexes.get(group);
         boolean isOnlyComparisonNew = former != null && position.index() == former + 1;
         if (isOnlyComparisonNew && comparisons % QUIET_COMPARISON_ROUNDS != 0) {
-            comparedIndexes.put(group, former);
             return;
         }
+        comparedIndexes.put(group, position.index());
         raft.propose(
                 group,
                 Command.newBuilder()
@@ -212,7 +198,7 @@ final class Housekeeping implements AutoCloseable {
     }
 
     private interface ReplicaJob {
-        void run(Replica replica) throws IOException, InterruptedException;
+        void run(Replica replica) throws IOException;
     }
 
     private void forEachReplica(ReplicaJob job) {
@@ -223,9 +209,6 @@ final class Housekeeping implements AutoCloseable {
                 LOG.debug("group {}: {}", group, e.getMessage());
             } catch (IOException | RuntimeException e) {
                 LOG.warn("group {}: housekeeping failed and will be repeated: {}", group, e.toString());
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                return;
             }
         }
     }

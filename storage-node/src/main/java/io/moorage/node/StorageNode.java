@@ -22,6 +22,7 @@ import io.moorage.node.kv.RocksLibrary;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.replica.Checkpoints;
+import io.moorage.node.replica.DownloadPool;
 import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.scrub.Scrubber;
@@ -64,7 +65,8 @@ import org.slf4j.LoggerFactory;
  * <tr><td>propose</td><td>appends batches to the log, which may wait for its queue and syncs</td></tr>
  * <tr><td>sync</td><td>syncs of extent files, flushes of states</td></tr>
  * <tr><td>maintenance</td><td>a single thread for audits and for freeing extents</td></tr>
- * <tr><td>transfer</td><td>downloads from other nodes</td></tr>
+ * <tr><td>transfer</td><td>copies states from other nodes</td></tr>
+ * <tr><td>download</td><td>copies extents from other nodes, see {@link DownloadPool}</td></tr>
  * <tr><td>admin</td><td>status and membership changes</td></tr>
  * </table>
  */
@@ -109,6 +111,8 @@ public final class StorageNode implements AutoCloseable {
             ExecutorService syncer = pool("sync", 16, 4096);
             ExecutorService maintenance = pool("maintenance", 1, 100_000);
             ExecutorService transfers = pool("transfer", 2, 1024);
+            DownloadPool downloads = new DownloadPool(
+                    pool("download", DownloadPool.MAX_DOWNLOADS, 16), () -> hasRoom(space), System::nanoTime);
             ReplicaResources resources = new ReplicaResources(
                     rocks,
                     new ValueCache(Runtime.getRuntime().maxMemory() / VALUE_CACHE_DIVISOR),
@@ -126,7 +130,9 @@ public final class StorageNode implements AutoCloseable {
                     maintenance,
                     transfers,
                     peers,
-                    new NodeKeys(directory::group));
+                    new NodeKeys(directory::group),
+                    downloads,
+                    identity.id());
             Checkpoints checkpoints = part(new Checkpoints(directory.root().resolve("checkpoints")));
             raft = part(new RaftHost(config, directory, resources, tls));
             raft.start();
@@ -137,7 +143,7 @@ public final class StorageNode implements AutoCloseable {
             scrubber.begin();
             nodeService = new NodeServiceImpl(
                     config, identity, raft, space, scrubber, clock.millis(), pool("admin", 16, 1024));
-            ServerServiceDefinition extents = new ExtentServiceImpl(raft, space, clock, reads).definition();
+            ServerServiceDefinition extents = new ExtentServiceImpl(raft, space, clock, reads, downloads).definition();
             List<ServerInterceptor> authorization = tls == null ? List.of() : List.of(new CallerRoles());
             ServerCallExecutorSupplier executors = GrpcCalls.executors(handlers);
             bulk = new BulkServer(
@@ -173,6 +179,16 @@ public final class StorageNode implements AutoCloseable {
         } catch (ConfigException | StorageDirectory.UnusableException | IOException | RuntimeException e) {
             closeParts();
             throw e;
+        }
+    }
+
+    /** A full disk has no room for missing extents. */
+    private static boolean hasRoom(DiskSpace space) {
+        try {
+            return space.hasRoomNow();
+        } catch (IOException e) {
+            LOG.warn("cannot read the free space: {}", e.toString());
+            return false;
         }
     }
 

@@ -526,8 +526,7 @@ class DataGroupsTest {
     }
 
     private ExtentAudit.Findings audit(GroupId home, Duration grace, boolean mends) {
-        ExtentAudit audit =
-                new ExtentAudit(cluster.client().extents(), cluster.client().calls(), grace, mends);
+        ExtentAudit audit = new ExtentAudit(cluster.client(), grace, mends);
         // The first attempt may go to a leader that was stopped.
         return await().atMost(TIMEOUT)
                 .ignoreException(MoorageException.class)

@@ -9,6 +9,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.time.Duration;
 import java.util.List;
@@ -53,10 +54,18 @@ public final class Healer implements AutoCloseable {
             ClusterSnapshot cluster = new ClusterSnapshot(client.admin().describe(NODE_TIMEOUT));
             int replicas = TestControlPlane.replicas(cluster.nodes());
             MembershipPolicy policy = new MembershipPolicy(
-                    group -> Math.max(replicas, wantedReplicas(cluster, group)), UNREACHABLE_LIMIT, Set.of(), draining);
+                    group -> ErasureCode.of(group)
+                            .map(ErasureCode::width)
+                            .orElseGet(() -> Math.max(replicas, wantedReplicas(cluster, group))),
+                    UNREACHABLE_LIMIT,
+                    Set.of(),
+                    draining);
             List<MembershipStep> plan = new MembershipPlanner(policy, cluster).plan();
             if (rebalances && plan.isEmpty() && cluster.isComplete()) {
                 plan = new RebalancePlanner(policy, cluster).moveReplicas(1);
+            }
+            if (plan.isEmpty()) {
+                plan = new MembershipPlanner(policy, cluster).storeCopies();
             }
             for (MembershipStep step : plan) {
                 log(step.getClass().getSimpleName() + ", because " + step.reason());

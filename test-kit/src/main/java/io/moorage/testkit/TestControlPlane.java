@@ -10,6 +10,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.CreateVolume;
@@ -21,6 +22,7 @@ import io.moorage.protocol.v1.VolumeSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
@@ -55,8 +57,14 @@ public final class TestControlPlane {
         return createGroup(client, group, client.admin().describe(START_TIMEOUT), 0);
     }
 
+    /** Creates a striped group on the first nodes. A {@link Healer} assigns its slots. */
+    public static GroupId createStripedGroup(MoorageClient client, ErasureCode code) {
+        return createGroup(client, code.groupId(UUID.randomUUID()));
+    }
+
     private static GroupId createGroup(MoorageClient client, GroupId group, List<NodeReport> nodes, int first) {
-        List<NodeReport> chosen = IntStream.range(0, replicas(nodes))
+        List<NodeReport> chosen = IntStream.range(
+                        0, ErasureCode.of(group).map(ErasureCode::width).orElse(replicas(nodes)))
                 .mapToObj(i -> nodes.get((first + i) % nodes.size()))
                 .toList();
         List<Member> members = chosen.stream()

@@ -30,9 +30,16 @@ import java.util.Optional;
  * @param references of one replica's state; the others have the same, or they would have stopped
  * @param extents differences between the home group and the data groups
  * @param coldFaults objects that cold stores lack, and stores that do not answer; one sentence each
+ * @param unreadableKeys the first 100 files with bytes that no replica can provide
  */
 public record VolumeCheck(
-        CheckReferencesResponse references, ExtentAudit.Findings extents, long coldExtents, List<String> coldFaults) {
+        CheckReferencesResponse references,
+        ExtentAudit.Findings extents,
+        long coldExtents,
+        List<String> coldFaults,
+        List<String> unreadableKeys) {
+    private static final int MAX_UNREADABLE = 100;
+
     /**
      * Compares entries, reference counts and extents in all groups. Reads the whole namespace, but not the data.
      *
@@ -44,7 +51,7 @@ public record VolumeCheck(
         GroupDirectory directory = client.directory();
         directory.refresh();
         ClusterSnapshot cluster = directory.recentSnapshot();
-        ExtentAudit audit = new ExtentAudit(extents, calls, ExtentAudit.DEFAULT_GRACE, repair);
+        ExtentAudit audit = new ExtentAudit(client, ExtentAudit.DEFAULT_GRACE, repair);
         long coldExtents = 0;
         List<String> coldFaults = new ArrayList<>();
         List<Volume> volumes = calls.listVolumes(
@@ -58,16 +65,46 @@ public record VolumeCheck(
             for (ExtentPlacement store : ColdPlaces.inColdStores(owner)) {
                 coldExtents += store.getExtents();
                 try {
-                    new ColdAudit(client, cluster, volume.group(), owner, store.getGroupId(), false)
+                    VolumeAudit.ofColdStore(client, cluster, volume.group(), owner, store.getGroupId(), false)
                             .run()
-                            .lost()
-                            .forEach(place -> coldFaults.add(ColdAudit.describeLoss(place)));
+                            .unmended()
+                            .stream()
+                            .filter(ColdPlaces::isCold)
+                            .forEach(place -> coldFaults.add(VolumeAudit.describeLoss(place)));
                 } catch (IOException e) {
                     coldFaults.add("its cold store cannot be checked: " + Reasons.of(e));
                 }
             }
         }
-        return new VolumeCheck(references, audit.audit(cluster, volume), coldExtents, coldFaults);
+        List<String> unreadable = unreadableKeys(client, cluster, volume);
+        ExtentAudit.Findings findings = ExtentAudit.Findings.NONE;
+        try {
+            findings = audit.audit(cluster, volume);
+        } catch (MoorageException e) {
+            // A group that has lost files may have lost its majority too. Their names matter more.
+            if (unreadable.isEmpty()) {
+                throw e;
+            }
+        }
+        return new VolumeCheck(references, findings, coldExtents, coldFaults, unreadable);
+    }
+
+    /** Reads all entries once more, unless all groups are at full strength. */
+    private static List<String> unreadableKeys(MoorageClient client, ClusterSnapshot cluster, VolumeRef volume) {
+        List<String> keys = new ArrayList<>();
+        if (cluster.isComplete()
+                && cluster.groups().stream()
+                        .allMatch(group ->
+                                group.problem(group.replicationFactor()).isEmpty())) {
+            return keys;
+        }
+        String after = "";
+        do {
+            var page = client.store(volume).unreadable(after);
+            page.entries().stream().limit(MAX_UNREADABLE - keys.size()).forEach(entry -> keys.add(entry.getKey()));
+            after = page.next();
+        } while (!after.isEmpty() && keys.size() < MAX_UNREADABLE);
+        return keys;
     }
 
     /** Asks a follower if there is one, because the leader has more to do. */

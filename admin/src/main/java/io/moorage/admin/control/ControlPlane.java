@@ -83,7 +83,7 @@ public interface ControlPlane extends AutoCloseable {
                     labels,
                     owner,
                     Optional.empty(),
-                    new Reduction(Optional.empty(), Optional.empty()),
+                    new Reduction(Optional.empty(), Optional.empty(), Optional.empty()),
                     Optional.empty());
         }
 
@@ -133,7 +133,7 @@ public interface ControlPlane extends AutoCloseable {
             Optional<Boolean> mountable) {}
 
     /** How a volume saves space; empty fields keep their present or default value. */
-    record Reduction(Optional<Codec> compression, Optional<Boolean> deduplication) {}
+    record Reduction(Optional<Codec> compression, Optional<Boolean> deduplication, Optional<String> erasureCoding) {}
 
     /**
      * The keys of an encrypted volume; a field that is null stays as it is.
@@ -282,6 +282,11 @@ public interface ControlPlane extends AutoCloseable {
 
     /** Says what data is moving between storage nodes, why, and how much is left; "" if none is. */
     default String rebalancing() {
+        return "";
+    }
+
+    /** Describes how far storage nodes are with fetching missing data; "" if they lack none. */
+    default String healing() {
         return "";
     }
 

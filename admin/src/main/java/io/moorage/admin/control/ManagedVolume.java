@@ -3,8 +3,10 @@ package io.moorage.admin.control;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupKeys;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.cluster.LossTolerance;
 import io.moorage.client.cluster.Members;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.CodeChoice;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
@@ -32,10 +34,28 @@ public record ManagedVolume(
         String reason,
         List<ReplicaStatus> members,
         Optional<EncryptionState> encryption,
-        RateLimits rateLimits) {
+        RateLimits rateLimits,
+        Coding coding) {
     public ManagedVolume(
             Volume volume, GroupId group, int replicas, Phase phase, String reason, List<ReplicaStatus> members) {
-        this(volume, group, replicas, phase, reason, members, Optional.empty(), RateLimits.NONE);
+        this(volume, group, replicas, phase, reason, members, Optional.empty(), RateLimits.NONE, Coding.UNKNOWN);
+    }
+
+    /**
+     * Erasure coding, and the losses that the volume survives with or without it.
+     *
+     * @param setting Auto, Off or k+m
+     */
+    public record Coding(String setting, LossTolerance bytes, LossTolerance names) {
+        static final Coding UNKNOWN = new Coding(CodeChoice.OFF, new LossTolerance(0, 0), new LossTolerance(0, 0));
+    }
+
+    public ManagedVolume withCoding(String setting, ClusterSnapshot cluster) {
+        Coding next = group == null
+                ? new Coding(setting, coding.bytes, coding.names)
+                : new Coding(
+                        setting, LossTolerance.ofBytes(cluster, group, volume), LossTolerance.ofNames(cluster, group));
+        return new ManagedVolume(volume, group, replicas, phase, reason, members, encryption, rateLimits, next);
     }
 
     /**
@@ -53,11 +73,11 @@ public record ManagedVolume(
     }
 
     public ManagedVolume withEncryption(Optional<EncryptionState> state) {
-        return new ManagedVolume(volume, group, replicas, phase, reason, members, state, rateLimits);
+        return new ManagedVolume(volume, group, replicas, phase, reason, members, state, rateLimits, coding);
     }
 
     public ManagedVolume withRateLimits(RateLimits limits) {
-        return new ManagedVolume(volume, group, replicas, phase, reason, members, encryption, limits);
+        return new ManagedVolume(volume, group, replicas, phase, reason, members, encryption, limits, coding);
     }
 
     /** PENDING -> READY <-> DEGRADED <-> UNAVAILABLE; DELETING and DELETED follow a deletion. */
@@ -117,12 +137,17 @@ public record ManagedVolume(
                 ? Optional.of(readyOfAll + "are ready")
                 : cluster.missingMembers(groupId, replicas).or(() -> cluster.problemOfData(volume));
         return new ManagedVolume(
-                volume,
-                groupId,
-                replicas == 0 ? statuses.size() : replicas,
-                problem.isEmpty() ? Phase.READY : Phase.DEGRADED,
-                problem.orElse(""),
-                statuses);
+                        volume,
+                        groupId,
+                        replicas == 0 ? statuses.size() : replicas,
+                        problem.isEmpty() ? Phase.READY : Phase.DEGRADED,
+                        problem.orElse(""),
+                        statuses)
+                .withCoding(
+                        volume.getSpec().getErasureCode().isEmpty()
+                                ? CodeChoice.OFF
+                                : volume.getSpec().getErasureCode(),
+                        cluster);
     }
 
     private static ReplicaStatus status(Member member, GroupSnapshot group) {

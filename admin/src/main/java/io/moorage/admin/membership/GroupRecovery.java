@@ -6,18 +6,21 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
 /**
  * Plans how a group whose majority is lost permanently continues: with a single member, the surviving replica with the
- * longest log (as etcd's --force-new-cluster and TiKV's unsafe recovery do), and which data that loses.
+ * longest log (as etcd's --force-new-cluster and TiKV's unsafe recovery do), and which data that loses. The other members of a striped
+ * group keep their shards, and join again with them.
  *
  * @param group that has lost its majority
  * @param survivor id of the node that continues
@@ -59,6 +62,16 @@ public record GroupRecovery(
         if (lastLogIndex > commitIndex) {
             losses.add("up to " + (lastLogIndex - commitIndex) + " log entries behind index " + commitIndex
                     + " take effect, though some may never have been acknowledged");
+        }
+        Optional<ErasureCode> code = ErasureCode.of(group);
+        if (code.isPresent()) {
+            if (1 + behind.size() < code.get().data()) {
+                losses.add("reads need " + code.get().data() + " shards and " + (1 + behind.size())
+                        + " survive: its files cannot be read unless lost disks come back. No shard is deleted");
+            }
+            losses.add("the logs on " + excluded()
+                    + " never count again; these nodes join anew with the shards that they have");
+            return losses;
         }
         if (missingExtents > 0) {
             losses.add(missingExtents + " pieces of files are not on " + survivor

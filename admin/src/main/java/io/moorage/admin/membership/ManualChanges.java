@@ -6,6 +6,7 @@ import io.moorage.admin.membership.MembershipStep.Reconfigure;
 import io.moorage.admin.membership.MembershipStep.Remove;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
@@ -92,10 +93,13 @@ public final class ManualChanges {
                 group.replica(info.getId()).map(ReplicaInfo::getState).orElse(null);
         boolean waits = present == ReplicaState.REPLICA_STATE_JOINING;
         if (present != null && !waits && present != ReplicaState.REPLICA_STATE_DAMAGED) {
+            if (group.shards().filter(shards -> !shards.hasEnough()).isPresent()) {
+                throw unsafe(node + " has a leftover replica whose shards may be needed: choose another node");
+            }
             steps.add(new Remove(group.id(), target.address(), group.members(), false, WHY));
         }
         if (!waits) {
-            steps.add(new Prepare(group.id(), target.address(), WHY));
+            steps.add(new Prepare(group.id(), target.address(), group.predecessors(), WHY));
         }
         List<Member> next = new ArrayList<>(group.members());
         next.add(Members.on(info, 0));
@@ -121,6 +125,7 @@ public final class ManualChanges {
                     + " members would have all data, because " + unhealthy
                     + " are down or incomplete: bring them back, or wait");
         }
+        group.shards().filter(shards -> !shards.isEmpty()).ifPresent(shards -> checkShardsWithout(shards, id));
         List<MembershipStep> steps = new ArrayList<>();
         if (leaderId.equals(id)) {
             String next = others.stream()
@@ -134,6 +139,22 @@ public final class ManualChanges {
                 .toList();
         steps.add(new Reconfigure(group.id(), group.memberIds(), rest, WHY));
         return steps;
+    }
+
+    /** An owner that answers must have been replaced by its successor, and one that does not must leave enough shards. */
+    private void checkShardsWithout(GroupShards shards, String id) {
+        if (!shards.isOwner(id)) {
+            return;
+        }
+        if (cluster.node(id).isEmpty()
+                ? !shards.hasEnough()
+                : new SlotPlanner(shards, cluster)
+                        .replacedOwner()
+                        .filter(id::equals)
+                        .isEmpty()) {
+            throw unsafe(id + " has shards that no other member has, and " + shards.countComplete() + " of "
+                    + shards.code().width() + " are complete: drain the node instead, which copies them first");
+        }
     }
 
     /** Transfers leadership; returns no steps if the node leads already. @param node name or id of a member */

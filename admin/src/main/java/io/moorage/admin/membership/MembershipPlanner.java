@@ -6,12 +6,15 @@ import io.moorage.admin.membership.MembershipStep.Prepare;
 import io.moorage.admin.membership.MembershipStep.Reconfigure;
 import io.moorage.admin.membership.MembershipStep.Remove;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.cluster.ReplicaHealth;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
+import io.moorage.protocol.v1.Redundancy;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import java.time.Duration;
@@ -21,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Heals groups: replaces members that are lost, damaged or on a draining node, adds missing ones, removes those above the
@@ -46,6 +50,8 @@ import java.util.Optional;
  *   <li>At most one step per group, and a step adds, removes or replaces one member.
  *   <li>The {@link ReplicaHealth#HEALTHY} members that stay are a majority of the present members. The only exception
  *       is a draining member of a group whose members are all healthy: it takes part until its successor has joined.
+ *   <li>In a striped group, whose slots {@link SlotPlanner} assigns, that majority need only follow the log. But a member that answers
+ *       and has its data leaves only when no shard is missing without it, and a silent one only when k slots are complete.
  *   <li>Only groups with a leader are planned for; nothing can be changed in the others.
  * </ul>
  */
@@ -72,8 +78,31 @@ public final class MembershipPlanner {
         return steps;
     }
 
+    /** Plans that groups of copies store their number of members, once they have all of them. These steps are not urgent. */
+    public List<MembershipStep> storeCopies() {
+        List<MembershipStep> steps = new ArrayList<>();
+        for (GroupSnapshot group : cluster.ledGroups()) {
+            Redundancy present = group.description().getRedundancy();
+            int copies = policy.replicas().applyAsInt(group.id());
+            if (group.code().isEmpty()
+                    && !group.isClosed()
+                    && group.description().getStoreFormat() >= StoreLimits.REDUNDANCY_FORMAT
+                    && group.members().size() == copies
+                    && present.getCopies() != copies) {
+                steps.add(new MembershipStep.StoreRedundancy(
+                        group.id(),
+                        present,
+                        Redundancy.newBuilder().setCopies(copies).build(),
+                        "it has as many members"));
+            }
+        }
+        return steps;
+    }
+
     private Optional<MembershipStep> next(GroupSnapshot group) {
-        Optional<MembershipStep> surplus = removeSurplus(group);
+        Optional<MembershipStep> surplus = slotsOf(group)
+                .map(slots -> slots.next(leavesFirst(group)).or(() -> removeSurplus(group, slots)))
+                .orElseGet(() -> removeSurplus(group));
         if (surplus.isPresent()) {
             return surplus;
         }
@@ -92,6 +121,35 @@ public final class MembershipPlanner {
                 ? missing
                 : removeLeftover(group).or(() -> missing).or(() -> moveLeaderIfUnfit(group));
         return isPossible(rest) ? rest : blocked.or(() -> rest);
+    }
+
+    /** Empty for a group of copies, and for an empty striped group that is being removed. */
+    private Optional<SlotPlanner> slotsOf(GroupSnapshot group) {
+        return group.shards()
+                .filter(shards -> !group.isClosed() || !shards.isEmpty())
+                .map(shards -> new SlotPlanner(shards, cluster));
+    }
+
+    /** Removes a member from a striped group that has too many: an owner whose slot is taken over, or one that cannot take part. */
+    private Optional<MembershipStep> removeSurplus(GroupSnapshot group, SlotPlanner slots) {
+        if (!hasSurplus(group)) {
+            return Optional.empty();
+        }
+        String why = "it has " + group.members().size() + " members and needs " + group.replicationFactor();
+        GroupShards shards = slots.shards();
+        Predicate<String> isUseless = id -> shards.isOwner(id)
+                ? isSilent(id) && shards.hasEnough()
+                : !group.is(ReplicaHealth.HEALTHY, id) && (isSilent(id) || isFull(id) || isDraining(id));
+        return slots.replacedOwner()
+                .or(() -> group.memberIds().stream().filter(isUseless).findFirst())
+                .filter(id -> isSafeWithout(group, id))
+                .flatMap(id ->
+                        isLeader(group, id) ? moveLeader(group, false, why) : Optional.of(without(group, id, why)));
+    }
+
+    private boolean isSilent(String nodeId) {
+        return cluster.node(nodeId).isEmpty()
+                && cluster.silentFor().getOrDefault(nodeId, Duration.ZERO).compareTo(policy.replaceAfter()) > 0;
     }
 
     private static boolean isPossible(Optional<MembershipStep> step) {
@@ -121,8 +179,7 @@ public final class MembershipPlanner {
         boolean draining = isDraining(nodeId)
                 && !hasSurplus(group)
                 && !(group.isClosed() && group.description().getExtentOwners() == 0);
-        boolean silent = cluster.node(nodeId).isEmpty()
-                && cluster.silentFor().getOrDefault(nodeId, Duration.ZERO).compareTo(policy.replaceAfter()) > 0;
+        boolean silent = isSilent(nodeId);
         if (!silent && !draining) {
             return Optional.empty();
         }
@@ -151,6 +208,12 @@ public final class MembershipPlanner {
             return Optional.of(new Blocked(
                     group.id(), why + "; its replica is replaced when a majority of the others is healthy"));
         }
+        Optional<String> lack = group.shards()
+                .filter(shards -> !isSilent(old.getNodeId()) || !shards.hasEnough())
+                .flatMap(GroupShards::problem);
+        if (lack.isPresent()) {
+            return Optional.of(new Blocked(group.id(), why + "; it keeps its shards while only " + lack.get()));
+        }
         if (draining && isLeader(group, old.getNodeId())) {
             return moveLeader(group, false, why);
         }
@@ -159,7 +222,7 @@ public final class MembershipPlanner {
             return Optional.of(prepare(group, target.get(), why));
         }
         List<Member> members = new ArrayList<>(group.members());
-        if (group.areAll(ReplicaHealth.HEALTHY)) {
+        if (group.areAll(ReplicaHealth.HEALTHY) || group.code().isPresent() && !isSilent(old.getNodeId())) {
             members.add(Members.on(info, 0));
         } else {
             members.set(members.indexOf(old), Members.on(info, old.getPriority()));
@@ -186,20 +249,23 @@ public final class MembershipPlanner {
         return group.memberIds().stream()
                 .filter(id -> !isLeader(group, id) && !isNeededForDrain(group, id))
                 .filter(id -> isSafeWithout(group, id) || group.areAll(ReplicaHealth.HEALTHY))
-                .min(Comparator.<String, Boolean>comparing(id -> group.is(ReplicaHealth.HEALTHY, id))
-                        .thenComparing(id -> !isDraining(id))
-                        // A node without a zone counts as alone in one.
-                        .thenComparing(id -> -Math.max(
-                                1,
-                                cluster.node(id)
-                                        .map(node -> membersInZoneOf(node, group))
-                                        .orElse(0L)))
-                        .thenComparing(id -> policy.takesReplicas(Members.nameOf(id)))
-                        .thenComparing(id -> -cluster.node(id)
-                                .map(node -> node.replicas().size())
-                                .orElse(0))
-                        .thenComparing(Comparator.reverseOrder()))
+                .min(leavesFirst(group))
                 .map(id -> without(group, id, "it has " + group.members().size() + " members and needs " + replicas));
+    }
+
+    private Comparator<String> leavesFirst(GroupSnapshot group) {
+        return Comparator.<String, Boolean>comparing(id -> group.is(ReplicaHealth.HEALTHY, id))
+                .thenComparing(id -> !isDraining(id))
+                // A node without a zone counts as alone in one.
+                .thenComparing(id -> -Math.max(
+                        1,
+                        cluster.node(id)
+                                .map(node -> membersInZoneOf(node, group))
+                                .orElse(0L)))
+                .thenComparing(id -> policy.takesReplicas(Members.nameOf(id)))
+                .thenComparing(id ->
+                        -cluster.node(id).map(node -> node.replicas().size()).orElse(0))
+                .thenComparing(Comparator.reverseOrder());
     }
 
     /** Whether a replica is being moved, and a member that has room for its missing extents is still fetching them. */
@@ -232,14 +298,23 @@ public final class MembershipPlanner {
             return Optional.empty();
         }
         String why = "it has " + group.members().size() + " of " + replicas + " members";
-        Optional<NodeInfo> prepared = cluster.nodes().stream()
+        Optional<NodeReport> owner = returningOwner(group);
+        if (owner.isEmpty() && slotsOf(group).filter(SlotPlanner::needsOwners).isPresent()) {
+            return Optional.of(new Blocked(
+                    group.id(),
+                    why
+                            + ", too few to decode its data; bring back the disks of other members, or delete the files that"
+                            + " `moorage fsck` names"));
+        }
+        Optional<NodeInfo> prepared = owner.map(List::of).orElse(cluster.nodes()).stream()
                 .flatMap(node -> node.info().stream())
-                .filter(node -> isWaiting(group, node.getId()) && !isDraining(node.getId()))
+                .filter(node -> isWaiting(group, node.getId()) && (owner.isPresent() || !isDraining(node.getId())))
                 .findFirst();
         if (prepared.isEmpty()) {
-            return nodeForReplica(group).map(node -> prepare(group, node, why));
+            return owner.or(() -> nodeForReplica(group)).map(node -> prepare(group, node, why));
         }
-        if (!group.areAll(ReplicaHealth.HEALTHY)) {
+        // Members of a striped group heal side by side, so that it lacks shards for the shortest time.
+        if (!group.areAll(group.code().isPresent() ? ReplicaHealth.FOLLOWING : ReplicaHealth.HEALTHY)) {
             return Optional.of(new Blocked(group.id(), why + "; another one joins when the present ones are healthy"));
         }
         boolean hasPreferredLeader = group.members().stream().anyMatch(member -> member.getPriority() > 0);
@@ -248,10 +323,26 @@ public final class MembershipPlanner {
         return Optional.of(new Reconfigure(group.id(), group.memberIds(), members, why));
     }
 
+    /** Returns a node that has left a striped group with its slot and its shards: after a recovery, or with a damaged log. */
+    private Optional<NodeReport> returningOwner(GroupSnapshot group) {
+        return group.shards().stream()
+                .filter(shards -> !shards.isEmpty())
+                .flatMap(shards -> shards.slots().stream())
+                .filter(slot -> !group.memberIds().contains(slot.getOwner()))
+                .flatMap(slot -> cluster.node(slot.getOwner()).stream())
+                .filter(node -> !mustBeRemovedFirst(group, node))
+                .findFirst();
+    }
+
     private MembershipStep prepare(GroupSnapshot group, NodeReport node, String why) {
+        if (mustBeRemovedFirst(group, node)
+                && group.shards().filter(shards -> !shards.hasEnough()).isPresent()) {
+            return new Blocked(
+                    group.id(), why + "; " + idOf(node) + " joins when its former shards are not needed any more");
+        }
         return mustBeRemovedFirst(group, node)
                 ? remove(group, node, idOf(node) + " is to join the group, and has a leftover replica of it")
-                : new Prepare(group.id(), node.address(), why);
+                : new Prepare(group.id(), node.address(), group.predecessors(), why);
     }
 
     /**
@@ -264,6 +355,9 @@ public final class MembershipPlanner {
     }
 
     private Optional<MembershipStep> removeLeftover(GroupSnapshot group) {
+        if (group.shards().flatMap(GroupShards::problem).isPresent()) {
+            return Optional.empty();
+        }
         return group.replicas().entrySet().stream()
                 .filter(replica -> !group.memberIds().contains(replica.getKey()))
                 .filter(replica -> isLeftover(replica.getValue()) || isDraining(replica.getKey()))
@@ -311,7 +405,8 @@ public final class MembershipPlanner {
 
     /** Whether the healthy members without this one are a majority of the present members. */
     private static boolean isSafeWithout(GroupSnapshot group, String nodeId) {
-        int healthy = group.count(ReplicaHealth.HEALTHY) - (group.is(ReplicaHealth.HEALTHY, nodeId) ? 1 : 0);
+        ReplicaHealth level = group.code().isPresent() ? ReplicaHealth.FOLLOWING : ReplicaHealth.HEALTHY;
+        int healthy = group.count(level) - (group.is(level, nodeId) ? 1 : 0);
         return healthy > group.members().size() / 2;
     }
 

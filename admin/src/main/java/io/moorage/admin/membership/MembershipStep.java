@@ -4,10 +4,12 @@ import io.moorage.client.cluster.Members;
 import io.moorage.client.rpc.ClusterAdmin;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.Redundancy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** One step towards the members and the leader that a group should have. */
 public sealed interface MembershipStep {
@@ -29,7 +31,12 @@ public sealed interface MembershipStep {
     void execute(ClusterAdmin admin);
 
     /** Creates an empty replica without members on a node, so that the group can add it. */
-    record Prepare(GroupId group, String nodeAddress, String reason) implements MembershipStep {
+    record Prepare(GroupId group, String nodeAddress, Set<GroupId> predecessors, String reason)
+            implements MembershipStep {
+        public Prepare(GroupId group, String nodeAddress, String reason) {
+            this(group, nodeAddress, Set.of(), reason);
+        }
+
         @Override
         public String what() {
             return "an empty replica is created on " + nodeAddress;
@@ -37,7 +44,7 @@ public sealed interface MembershipStep {
 
         @Override
         public void execute(ClusterAdmin admin) {
-            admin.createGroup(nodeAddress, group, List.of());
+            admin.prepareReplica(nodeAddress, group, predecessors);
         }
     }
 
@@ -92,6 +99,22 @@ public sealed interface MembershipStep {
         @Override
         public void execute(ClusterAdmin admin) {
             admin.removeGroup(nodeAddress, group, members, ifEmpty);
+        }
+    }
+
+    /** Stores the number of copies of a group, or who has which slot of a striped one. */
+    record StoreRedundancy(GroupId group, Redundancy expected, Redundancy next, String reason)
+            implements MembershipStep {
+        @Override
+        public String what() {
+            return next.getCopies() > 0
+                    ? "it stores that it keeps " + next.getCopies() + " copies"
+                    : "its slots are assigned";
+        }
+
+        @Override
+        public void execute(ClusterAdmin admin) {
+            admin.setRedundancy(group, expected, next);
         }
     }
 

@@ -274,6 +274,9 @@ public final class RebalancePlanner {
     /** Whether all members have all data, and there are no other replicas but one that waits to be added. */
     private static boolean isComplete(GroupSnapshot group) {
         return group.areAll(ReplicaHealth.COMPLETE)
+                && group.shards()
+                        .map(shards -> shards.areAllComplete() && !group.isChangingMembers())
+                        .orElse(true)
                 && group.replicas().entrySet().stream()
                         .allMatch(replica ->
                                 group.memberIds().contains(replica.getKey()) || isWaiting(replica.getValue()));

@@ -5,6 +5,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.Volume;
 import java.util.Comparator;
@@ -19,6 +20,7 @@ import java.util.Optional;
  * <ul>
  *   <li>has another number of replicas than the volume wants: the volume's number changed, or the group got more members for the sake of
  *       another volume
+ *   <li>is striped with another erasure code than the volume wants
  *   <li>or is closed, because it is to be removed
  * </ul>
  */
@@ -32,6 +34,14 @@ public final class MisplacedExtents {
                 .sum();
     }
 
+    /** Returns the part of {@link #bytes} that is in groups of copies. */
+    public static long copiedBytes(ClusterSnapshot cluster, GroupSnapshot home, Volume volume) {
+        return byGroup(cluster, home, volume).entrySet().stream()
+                .filter(group -> ErasureCode.of(group.getKey()).isEmpty())
+                .mapToLong(Map.Entry::getValue)
+                .sum();
+    }
+
     /**
      * Returns the next move; empty if there is none, or no group with the right number of replicas has room.
      *
@@ -40,28 +50,45 @@ public final class MisplacedExtents {
     public static Optional<Move> plan(ClusterSnapshot cluster, Map<GroupId, List<Volume>> volumes) {
         for (GroupSnapshot home : cluster.ledGroups()) {
             for (Volume volume : volumes.getOrDefault(home.id(), List.of())) {
-                int replicas = home.replicasOf(volume);
-                Optional<GroupSnapshot> to = cluster.ledGroups().stream()
-                        .filter(group -> group.canStoreFor(home, replicas)
-                                && group.freePercent() >= SpaceBalance.MIN_FREE
-                                && group.areAll(ReplicaHealth.COMPLETE))
-                        .max(Comparator.comparingInt(GroupSnapshot::freePercent));
-                Optional<GroupId> from = byGroup(cluster, home, volume).keySet().stream()
+                Optional<Move> move = byGroup(cluster, home, volume).keySet().stream()
                         .filter(cluster::hasLeader)
-                        .min(Comparator.comparing(GroupId::toString));
-                if (to.isPresent() && from.isPresent()) {
-                    return Optional.of(new Move(
-                            from.get(),
-                            to.get().id(),
-                            SpaceBalance.MAX_BYTES,
-                            isClosed(cluster, from.get())
-                                    ? "the former is being removed"
-                                    : "volume " + volume.getSpec().getName() + " wants " + replicas
-                                            + (replicas == 1 ? " replica" : " replicas")));
+                        .sorted(Comparator.comparing(GroupId::toString))
+                        .flatMap(from ->
+                                plan(cluster, home, volume, cluster.group(from).orElseThrow()).stream())
+                        .findFirst();
+                if (move.isPresent()) {
+                    return move;
                 }
             }
         }
         return Optional.empty();
+    }
+
+    private static Optional<Move> plan(ClusterSnapshot cluster, GroupSnapshot home, Volume volume, GroupSnapshot from) {
+        int replicas = home.replicasOf(volume);
+        Optional<ErasureCode> code = codeAfter(from, volume);
+        String reason = from.isClosed()
+                ? "the former is being removed"
+                : "volume " + volume.getSpec().getName() + " wants "
+                        + code.map(wanted -> "the erasure code " + wanted)
+                                .orElse(replicas + (replicas == 1 ? " replica" : " replicas"));
+        return cluster.ledGroups().stream()
+                .filter(group -> code.map(group::canStoreShards).orElseGet(() -> group.canStoreFor(home, replicas))
+                        && group.freePercent() >= SpaceBalance.MIN_FREE
+                        && group.areAll(ReplicaHealth.COMPLETE))
+                .max(Comparator.comparingInt(GroupSnapshot::freePercent))
+                .map(to -> new Move(from.id(), to.id(), SpaceBalance.MAX_BYTES, reason));
+    }
+
+    /** Whether a move between two groups gives the extents of a volume the redundancy that it wants. */
+    public static boolean suits(GroupSnapshot from, GroupSnapshot to, GroupSnapshot home, Volume volume) {
+        return to.code().equals(codeAfter(from, volume))
+                && (to.code().isPresent() || home.replicasOf(volume) == to.replicationFactor());
+    }
+
+    /** Copies stay copies, because their age and size decide on coding. Shards get the code that the volume wants. */
+    private static Optional<ErasureCode> codeAfter(GroupSnapshot from, Volume volume) {
+        return from.code().flatMap(present -> ErasureCode.parse(volume.getSpec().getErasureCode()));
     }
 
     private static Map<GroupId, Long> byGroup(ClusterSnapshot cluster, GroupSnapshot home, Volume volume) {
@@ -69,15 +96,13 @@ public final class MisplacedExtents {
         Map<GroupId, Long> bytes = bytesByGroup(cluster, home.id(), volume);
         bytes.keySet()
                 .removeIf(id -> cluster.group(id)
-                        .filter(group -> !group.isChangingMembers() && group.replicationFactor() != replicas
+                        .filter(group -> (group.code().isPresent()
+                                        ? !group.code().equals(codeAfter(group, volume))
+                                        : !group.isChangingMembers() && group.replicationFactor() != replicas)
                                 || group.isClosed()
                                 || !id.equals(home.id()) && group.keys().exist())
                         .isEmpty());
         return bytes;
-    }
-
-    private static boolean isClosed(ClusterSnapshot cluster, GroupId id) {
-        return cluster.group(id).filter(GroupSnapshot::isClosed).isPresent();
     }
 
     /** Returns the groups and cold stores that store extents of a volume, and how many bytes each stores for it. */

@@ -26,7 +26,7 @@ public final class RelocationRules {
         GroupSnapshot group = cluster.group(home).orElse(null);
         if (group == null
                 || !group.areAll(ReplicaHealth.FOLLOWING)
-                || group.replicationFactor() < group.replicasOf(volume)) {
+                || group.members().size() < group.replicasOf(volume)) {
             return Optional.of("its group lacks a replica");
         }
         boolean hasRoom = cluster.ledGroups().stream()

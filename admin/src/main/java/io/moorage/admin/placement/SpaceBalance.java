@@ -70,8 +70,7 @@ public final class SpaceBalance {
 
     /** Replicas of the source may lack extents, because their disks are full. */
     private static boolean isPossible(GroupSnapshot from, GroupSnapshot to) {
-        return from.isSharedDataGroup()
-                && to.isSharedDataGroup()
+        return from.code().map(to::canStoreShards).orElseGet(() -> from.isSharedDataGroup() && to.isSharedDataGroup())
                 && from.leader().orElseThrow().getStoredBytes() > 0
                 && from.replicationFactor() == to.replicationFactor()
                 && to.freePercent() >= MIN_FREE
@@ -88,6 +87,7 @@ public final class SpaceBalance {
                 .filter(bytes -> bytes > 0)
                 .sum();
         int replicas = cluster.ledGroups().stream()
+                .filter(group -> group.code().isEmpty())
                 .mapToInt(group -> group.members().size())
                 .max()
                 .orElse(1);

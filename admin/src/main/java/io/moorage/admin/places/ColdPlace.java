@@ -3,12 +3,15 @@ package io.moorage.admin.places;
 import com.google.protobuf.ByteString;
 import io.moorage.admin.places.Place.Presence;
 import io.moorage.admin.places.Place.ReleaseStep;
+import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cold.ColdObjects;
-import io.moorage.client.cold.ColdTier;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ExtentOwner;
 import io.moorage.protocol.v1.ReleaseExtents;
 import io.moorage.protocol.v1.StoredExtent;
+import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -20,7 +23,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** The objects in a cold store. */
 @NullMarked
-record ColdPlace(ColdTier tier, ByteString id) implements Place {
+record ColdPlace(MoorageClient client, ByteString id) implements Place {
     @Override
     public boolean isOnNodes() {
         return false;
@@ -28,22 +31,52 @@ record ColdPlace(ColdTier tier, ByteString id) implements Place {
 
     @Override
     public InputStream read(VolumeRef volume, StoredExtent extent) throws IOException {
-        return tier.objects(id).open(Places.located(extent));
+        return objects().open(Places.located(extent));
+    }
+
+    @Override
+    public ExtentCopy copyFrom(Place source, GroupId home, Volume volume) throws IOException {
+        return new ObjectCopy(client, home, volume, source, id);
+    }
+
+    private ColdObjects objects() throws IOException {
+        return client.coldTier().objects(id);
     }
 
     @Override
     public Listing list(long owner, int depth, int shard) throws IOException {
-        List<Held> copies =
-                tier.objects(id).list(place(owner, Extent.getDefaultInstance()), depth, shard).entrySet().stream()
-                        .map(objects -> new Held(
-                                objects.getKey(), ColdObjects.createdAtMs(objects.getKey()), objects.getValue()))
-                        .toList();
+        List<Held> copies = objects().list(place(owner, Extent.getDefaultInstance()), depth, shard).entrySet().stream()
+                .map(objects ->
+                        new Held(objects.getKey(), ColdObjects.createdAtMs(objects.getKey()), objects.getValue()))
+                .toList();
         return new Listing(copies, Long.MAX_VALUE);
     }
 
     @Override
     public Presence find(long owner, Extent copy) throws IOException {
-        return tier.objects(id).exists(place(owner, copy)) ? Presence.ALL : Presence.NONE;
+        return objects().exists(place(owner, copy)) ? Presence.ALL : Presence.NONE;
+    }
+
+    @Override
+    public boolean isWhole(Held copy, Extent extent) {
+        return copy.parts() >= ColdObjects.parts(extent);
+    }
+
+    @Override
+    public boolean isCopyOf(long owner, Held copy, Extent extent) {
+        try {
+            objects()
+                    .verify(place(
+                            owner, extent.toBuilder().mergeFrom(copy.extent()).build()));
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    @Override
+    public boolean holdAgain(ExtentOwner owner, List<Extent> copies) {
+        return false;
     }
 
     @Override
@@ -61,7 +94,7 @@ record ColdPlace(ColdTier tier, ByteString id) implements Place {
 
     private ReleaseStep deletion(long owner, Extent copy) {
         return () -> {
-            tier.objects(id).delete(place(owner, copy));
+            objects().delete(place(owner, copy));
             return List.of();
         };
     }

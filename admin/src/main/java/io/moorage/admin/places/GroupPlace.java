@@ -6,6 +6,7 @@ import io.moorage.admin.places.Place.Presence;
 import io.moorage.admin.places.Place.ReleaseStep;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
+import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
@@ -13,12 +14,17 @@ import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.transfer.ExtentRanges;
 import io.moorage.client.transfer.StoredReader;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ExtentOwner;
+import io.moorage.protocol.v1.HoldExtents;
 import io.moorage.protocol.v1.ListExtentsResponse;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReleaseExtents;
 import io.moorage.protocol.v1.StoredExtent;
+import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -62,6 +68,21 @@ record GroupPlace(MoorageClient client, ClusterSnapshot cluster, GroupId group) 
     }
 
     @Override
+    public ExtentCopy copyFrom(Place source, GroupId home, Volume volume) {
+        return source instanceof GroupPlace other
+                ? new NodeCopy(client, home, volume, other.led(), led())
+                : new UploadedCopy(client, home, volume, source, led().id());
+    }
+
+    private GroupSnapshot led() {
+        return cluster.group(group)
+                .filter(found -> found.leader().isPresent())
+                .orElseThrow(() -> new MoorageException(
+                        ErrorCode.ERROR_CODE_UNAVAILABLE,
+                        "group " + group + " has no leader; see status.groups of the StorageCluster"));
+    }
+
+    @Override
     public Listing list(long owner, int depth, int shard) {
         ListExtentsResponse all = client.extents().listShard(group, owner, 0, depth, shard);
         return new Listing(
@@ -80,13 +101,32 @@ record GroupPlace(MoorageClient client, ClusterSnapshot cluster, GroupId group) 
                         .missing(member, id(), owner, List.of(ExtentCalls.id(copy)))
                         .isEmpty())
                 .count();
-        if (having == 0
+        if (having < ErasureCode.of(group).map(ErasureCode::data).orElse(1)
                 || client.extents()
                         .withHighHalf(group, owner, copy, 0)
                         .noneMatch(held -> held.getExtent().getIdLow() == copy.getIdLow())) {
             return Presence.NONE;
         }
         return having == members.size() ? Presence.ALL : Presence.SOME;
+    }
+
+    @Override
+    public boolean isWhole(Held copy, Extent extent) {
+        return true;
+    }
+
+    @Override
+    public boolean isCopyOf(long owner, Held copy, Extent extent) {
+        return copy.extent().getStoredLength() == extent.getStoredLength()
+                && copy.extent().getCrc32C() == extent.getCrc32C();
+    }
+
+    @Override
+    public boolean holdAgain(ExtentOwner owner, List<Extent> copies) {
+        HoldExtents.Builder hold =
+                HoldExtents.newBuilder().setOwner(owner).setReferenced(true).addAllExtents(copies);
+        client.submit(group, Command.newBuilder().setHoldExtents(hold).build(), CallOptions.DEFAULT);
+        return true;
     }
 
     @Override

@@ -10,7 +10,7 @@ import io.moorage.protocol.v1.StoredExtent;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
-/** Finds places by their ids. The only class outside of the read path that tells their kinds apart. Thread-safe. */
+/** Finds places by their ids. Thread-safe. */
 @NullMarked
 public final class Places {
     /** As long as storage nodes keep released extents. */
@@ -27,7 +27,7 @@ public final class Places {
     /** Returns a place. For a group that was recovered, that is its successor. */
     public Place of(ByteString id) {
         return ColdPlaces.isCold(id)
-                ? new ColdPlace(client.coldTier(), id)
+                ? new ColdPlace(client, id)
                 : new GroupPlace(client, cluster, cluster.current(GroupId.of(id)));
     }
 

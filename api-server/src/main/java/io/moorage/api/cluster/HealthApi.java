@@ -110,6 +110,7 @@ public final class HealthApi {
         json.put("status", unavailable ? "Unavailable" : degraded ? "Degraded" : "Ready");
         json.put("reason", reason);
         json.put("rebalancing", plane.rebalancing());
+        json.put("healing", plane.healing());
         json.put("spaceWarning", plane.spaceWarning());
         json.put("publicVolumes", publicVolumes(volumes));
         // They quote grants and policies, which only administrators may read.

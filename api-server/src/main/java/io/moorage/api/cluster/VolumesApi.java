@@ -8,6 +8,7 @@ import io.moorage.admin.control.ControlPlane.VolumeChange;
 import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.admin.control.ControlPlane.VolumeUpdate;
 import io.moorage.admin.control.ManagedVolume;
+import io.moorage.admin.placement.CodedSpace;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.history.StateSelector;
 import io.moorage.api.http.HttpExchange;
@@ -20,6 +21,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.NumberText;
 import io.moorage.protocol.config.WholeNumbers;
+import io.moorage.protocol.stripe.CodeChoice;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
@@ -88,6 +90,7 @@ public final class VolumesApi {
             Long historyWindowSeconds,
             String compression,
             Boolean deduplication,
+            String erasureCoding,
             ControlPlane.KeyChoice encryption,
             RateLimitsBody rateLimits,
             Boolean mountable) {
@@ -100,6 +103,7 @@ public final class VolumesApi {
                     historyWindowSeconds,
                     compression,
                     deduplication,
+                    erasureCoding,
                     encryption,
                     rateLimits,
                     mountable);
@@ -124,10 +128,11 @@ public final class VolumesApi {
             Long historyWindowSeconds,
             String compression,
             Boolean deduplication,
+            String erasureCoding,
             ControlPlane.KeyChoice encryption,
             RateLimitsBody rateLimits,
             Boolean mountable) {
-        /** Sets the missing fields to what a new volume has. Keeps history window, compression and deduplication: changing them discards or rewrites data. */
+        /** Sets the missing fields to what a new volume has. Keeps history window, compression, deduplication and erasure coding: changing them discards or rewrites data. */
         UpdateBody withDefaults() {
             return new UpdateBody(
                     new QuotaBody(
@@ -139,6 +144,7 @@ public final class VolumesApi {
                     historyWindowSeconds,
                     compression,
                     deduplication,
+                    erasureCoding,
                     encryption,
                     RateLimitsBody.withDefaults(rateLimits),
                     mountable);
@@ -262,7 +268,7 @@ public final class VolumesApi {
                 Optional.ofNullable(body.labels()),
                 Optional.ofNullable(body.changes()).map(VolumesApi::retention),
                 Optional.ofNullable(body.historyWindowSeconds()).map(VolumesApi::historyWindow),
-                reduction(body.compression(), body.deduplication()),
+                reduction(body.compression(), body.deduplication(), body.erasureCoding()),
                 keyChoice(exchange, body.encryption()),
                 RateLimitsBody.update(body.rateLimits()),
                 Optional.ofNullable(body.mountable()));
@@ -320,14 +326,18 @@ public final class VolumesApi {
                 .build();
     }
 
-    private static Reduction reduction(String compression, Boolean deduplication) {
+    private static Reduction reduction(String compression, Boolean deduplication, String erasureCoding) {
         Optional<Codec> codec = Optional.ofNullable(compression).map(name -> switch (name.toLowerCase(Locale.ROOT)) {
             case "none" -> Codec.CODEC_NONE;
             case "lz4" -> Codec.CODEC_LZ4;
             case "zstd" -> Codec.CODEC_ZSTD;
             default -> throw Problem.invalid("compression is '" + name + "'; it must be none, lz4 or zstd");
         });
-        return new Reduction(codec, Optional.ofNullable(deduplication));
+        Optional<String> coding = Optional.ofNullable(erasureCoding)
+                .map(text -> CodeChoice.normalize(text)
+                        .orElseThrow(() ->
+                                Problem.invalid("erasureCoding is '" + text + "'; it must be " + CodeChoice.SETTINGS)));
+        return new Reduction(codec, Optional.ofNullable(deduplication), coding);
     }
 
     private static Duration historyWindow(long seconds) {
@@ -363,6 +373,19 @@ public final class VolumesApi {
                 "compression",
                 form.getCodec().name().substring("CODEC_".length()).toLowerCase(Locale.ROOT));
         json.put("deduplication", form.getDeduplicate());
+        json.put("erasureCoding", status.coding().setting().toLowerCase(Locale.ROOT));
+        CodedSpace coded = CodedSpace.of(volume, status.replicas());
+        json.put(
+                "redundancy",
+                ordered(
+                        "code",
+                                volume.getSpec().getErasureCode().isEmpty()
+                                        ? null
+                                        : volume.getSpec().getErasureCode(),
+                        "codedBytes", coded.codedBytes(),
+                        "savedBytes", coded.savedBytes(),
+                        "bytes", status.coding().bytes(),
+                        "names", status.coding().names()));
         json.put("mountable", volume.getSpec().getMountable());
         if (volume.getSpec().getMountable()) {
             json.put(

@@ -235,6 +235,7 @@ public final class FileReads {
         json.put("lostExtents", check.extents().lost());
         json.put("leftOverExtents", check.extents().leftOver());
         json.put("coldExtents", check.coldExtents());
+        json.put("unreadableKeys", check.unreadableKeys());
         json.put("misfits", references.getMisfits());
         json.put("misfitKeys", references.getMisfitKeysList());
         json.put(

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Function;
 
 /**
  * Manages the cluster by custom resources of one namespace: requests change the resources, the operator carries the changes out, and
@@ -267,9 +268,18 @@ public final class KubernetesControlPlane implements ControlPlane {
 
     @Override
     public String rebalancing() {
+        return progress(StorageClusterStatus::rebalancing);
+    }
+
+    @Override
+    public String healing() {
+        return progress(StorageClusterStatus::healing);
+    }
+
+    private String progress(Function<StorageClusterStatus, StorageClusterStatus.RebalancingStatus> field) {
         return watch.cluster()
                 .map(StorageCluster::getStatus)
-                .map(StorageClusterStatus::rebalancing)
+                .map(field)
                 // Server-side apply leaves an empty object when the operator removes the field.
                 .filter(moving -> moving.message() != null)
                 .map(moving -> moving.message() + "; " + ByteSize.format(moving.movedBytes()) + " done, about "

@@ -19,10 +19,12 @@ import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
+import io.moorage.crds.StorageNodes;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.stripe.CodeChoice;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
 import java.util.Comparator;
@@ -116,7 +118,9 @@ final class KubernetesVolumes implements VolumeSettings {
         return watch.cluster().stream()
                 .filter(cluster -> cluster.getStatus() != null)
                 .flatMap(cluster -> cluster.getStatus().groups().stream())
-                .filter(group -> !Boolean.TRUE.equals(group.dedicated()) && group.replicas() != null)
+                .filter(group -> !Boolean.TRUE.equals(group.dedicated())
+                        && group.erasureCode() == null
+                        && group.replicas() != null)
                 .map(GroupStatus::replicas)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
@@ -134,7 +138,9 @@ final class KubernetesVolumes implements VolumeSettings {
     public boolean hasDeletedData(String name) {
         live.invalidate();
         if (live.snapshot().groups().stream()
-                .anyMatch(group -> group.leader().isEmpty() && !group.keys().isLocked())) {
+                .anyMatch(group -> group.leader().isEmpty()
+                        && group.code().isEmpty()
+                        && !group.keys().isLocked())) {
             throw new MoorageException(
                     ErrorCode.ERROR_CODE_UNAVAILABLE,
                     "whether the name '" + name + "' is free is not known while a group has no leader; retry");
@@ -208,6 +214,7 @@ final class KubernetesVolumes implements VolumeSettings {
     private record Creation(Volume volume, boolean existed) {}
 
     private Creation create(VolumeRequest request, UnaryOperator<VolumeSpec> settings, Duration wait) {
+        checkCode(request.settings());
         Optional<io.moorage.protocol.v1.VolumeSpec> former = live.storedSpec(request.name());
         int replicas = request.cloneFrom()
                 .flatMap(origin -> find(origin.volume()))
@@ -264,8 +271,20 @@ final class KubernetesVolumes implements VolumeSettings {
                 PromisedSpace::grantedBytes);
         return watch.cluster()
                 .flatMap(cluster -> PromisedSpace.refusal(
-                        cluster, othersBytes, sizeBytes, volume.getSpec().replicas(), ByteSize::formatQuantity))
+                        cluster, othersBytes, sizeBytes, PromisedSpace.diskFactor(volume), ByteSize::formatQuantity))
                 .map(why -> new MoorageException(ErrorCode.ERROR_CODE_QUOTA_EXCEEDED, "volume '" + name + "': " + why));
+    }
+
+    /** Checks the erasure code as the operator will, so that the caller gets an error instead of a degraded Volume. */
+    private void checkCode(VolumeUpdate settings) {
+        Optional<String> refusal = settings.reduction()
+                .erasureCoding()
+                .flatMap(setting -> watch.cluster()
+                        .flatMap(cluster -> CodeChoice.of(setting, StorageNodes.zones(cluster))
+                                .refusal()));
+        if (refusal.isPresent()) {
+            throw new MoorageException(ErrorCode.ERROR_CODE_INVALID_ARGUMENT, "erasure coding: " + refusal.get());
+        }
     }
 
     private void checkGrowth(Volume volume, VolumeUpdate update) {
@@ -327,6 +346,7 @@ final class KubernetesVolumes implements VolumeSettings {
     }
 
     VolumeChange update(String name, VolumeUpdate update, Duration wait) {
+        checkCode(update);
         long end = System.nanoTime() + wait.toNanos();
         Volume patched = patcher.patch(
                 resource(name),
@@ -429,7 +449,8 @@ final class KubernetesVolumes implements VolumeSettings {
 
     private ManagedVolume show(Volume volume) {
         ManagedVolume shown = ManagedVolumes.of(volume, live)
-                .withRateLimits(RateLimitSpecs.limits(volume.getSpec().rateLimits()));
+                .withRateLimits(RateLimitSpecs.limits(volume.getSpec().rateLimits()))
+                .withCoding(VolumeResources.erasureCoding(volume.getSpec()), live.snapshot());
         return shown.withEncryption(VolumeResources.encryption(volume)
                 .map(state -> new ManagedVolume.EncryptionState(
                         storedEncryption(shown).orElse(state).keySecret(),

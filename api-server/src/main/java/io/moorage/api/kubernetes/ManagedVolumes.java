@@ -5,6 +5,7 @@ import io.moorage.admin.control.ManagedVolume;
 import io.moorage.client.VolumeRef;
 import io.moorage.crds.StorageClusterStatus.DeletedVolume;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeStatus;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.MetadataItem;
@@ -127,6 +128,10 @@ final class ManagedVolumes {
                         "CODEC_" + resource.getSpec().compression().name()))
                 .setDeduplicate(resource.getSpec().deduplication());
         spec.setMountable(Boolean.TRUE.equals(resource.getSpec().mountable()));
+        spec.setErasureCode(Optional.ofNullable(resource.getStatus())
+                .map(VolumeStatus::erasureCoding)
+                .map(VolumeStatus.ErasureCodingStatus::code)
+                .orElse(""));
         spec.setHistoryWindowMs(known.getSpec().getHistoryWindowMs());
         return known.toBuilder().setSpec(spec).build();
     }

@@ -14,8 +14,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class VolumeProgress {
     /** Reasons of the condition Degraded that mean a setting is not applied. The others repeat what the storage nodes report. */
-    private static final Set<String> REFUSALS =
-            Set.of(Moorage.OVERCOMMITTED, VolumeMarks.VERSIONS_KEPT, VolumeMarks.SETTINGS_REFUSED);
+    private static final Set<String> REFUSALS = Set.of(
+            Moorage.OVERCOMMITTED, VolumeMarks.VERSIONS_KEPT, VolumeMarks.SETTINGS_REFUSED, VolumeMarks.CODE_REFUSED);
 
     private VolumeProgress() {}
 

@@ -29,6 +29,7 @@ import io.moorage.crds.VolumeSpec.Compression;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.CodeChoice;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
@@ -83,6 +84,7 @@ final class VolumeResources {
                         .map(VolumeResources::compression)
                         .orElse(null))
                 .deduplication(request.reduction().deduplication().orElse(null))
+                .erasureCoding(request.reduction().erasureCoding().orElse(null))
                 .mountable(request.settings().mountable().orElse(null))
                 .changes(request.settings().changes().map(VolumeResources::feed).orElse(null))
                 .historyWindow(request.settings()
@@ -200,6 +202,10 @@ final class VolumeResources {
                 .deduplication()
                 .filter(wanted -> !wanted.equals(spec.deduplication()))
                 .ifPresent(wanted -> patch.set("/spec/deduplication", wanted));
+        update.reduction()
+                .erasureCoding()
+                .filter(wanted -> !wanted.equals(erasureCoding(spec)))
+                .ifPresent(wanted -> patch.set("/spec/erasureCoding", wanted));
         update.mountable()
                 .filter(wanted -> wanted != Boolean.TRUE.equals(spec.mountable()))
                 .ifPresent(wanted -> patch.set("/spec/mountable", wanted));
@@ -270,6 +276,10 @@ final class VolumeResources {
                 ready.filter(condition -> "True".equals(condition.getStatus())).isPresent(),
                 ready.map(Condition::getReason).orElse(""),
                 ready.map(Condition::getMessage).orElse("the operator has not reported yet")));
+    }
+
+    static String erasureCoding(VolumeSpec spec) {
+        return spec.erasureCoding() == null ? CodeChoice.OFF : spec.erasureCoding();
     }
 
     private static Compression compression(Codec codec) {

@@ -48,6 +48,7 @@ record ClusterReport(
         String status,
         String reason,
         String rebalancing,
+        String healing,
         String spaceWarning,
         Map<String, String> publicVolumes,
         List<String> ruleWarnings,
@@ -168,6 +169,7 @@ record ClusterReport(
                 status,
                 reason,
                 health.path("rebalancing").asText(),
+                health.path("healing").asText(),
                 health.path("spaceWarning").asText(),
                 publicVolumes(health),
                 list(health.path("ruleWarnings")).stream().map(JsonNode::asText).toList(),
@@ -194,6 +196,7 @@ record ClusterReport(
                 health.path("status").asText(),
                 health.path("reason").asText(),
                 health.path("rebalancing").asText(),
+                health.path("healing").asText(),
                 health.path("spaceWarning").asText(),
                 publicVolumes(health),
                 list(health.path("ruleWarnings")).stream().map(JsonNode::asText).toList(),
@@ -315,6 +318,7 @@ record ClusterReport(
         json.put("status", status);
         json.put("reason", reason);
         json.put("rebalancing", rebalancing);
+        json.put("healing", healing);
         json.put("spaceWarning", spaceWarning);
         json.put("publicVolumes", publicVolumes);
         json.put("ruleWarnings", ruleWarnings);

@@ -19,8 +19,8 @@ import picocli.CommandLine.Parameters;
                     + " of storage nodes stores for it.",
             "",
             "It reads the whole namespace, about a million entries per second, but no file contents; those are verified"
-                    + " whenever they are read, and by scrubs. Use `moorage volume unreadable` to find files that lost"
-                    + " bytes. Ends with status 4 if something is wrong."
+                    + " whenever they are read, and by scrubs. It names the first 100 files that have lost bytes;"
+                    + " `moorage volume unreadable` lists all. Ends with status 4 if something is wrong."
         })
 public final class FsckCommand extends CliCommand {
     @Parameters(paramLabel = "VOLUME", description = "name of the volume")
@@ -55,8 +55,15 @@ public final class FsckCommand extends CliCommand {
                 result.path("misfitKeys").forEach(key -> session.info("  " + key.asText()));
             }
             result.path("faults").forEach(fault -> session.info("fault: " + fault.asText()));
+            result.path("unreadableKeys").forEach(key -> session.info("cannot be read: " + key.asText()));
             report(lost, "not held any more by the group that stores them");
             report(leftOver, "held for more than a day, and nothing refers to them");
+        }
+        if (!result.path("unreadableKeys").isEmpty()) {
+            throw Failure.of(
+                    ExitCode.CONFLICT,
+                    "volume " + volume
+                            + " has files that cannot be read; bring back the disks of its storage nodes, or restore the files from a backup");
         }
         boolean isMended = repair && result.path("faults").isEmpty();
         if (lost + leftOver > 0 && !isMended || !result.path("faults").isEmpty()) {

@@ -125,6 +125,9 @@ public final class StatusCommand extends CliCommand {
         if (!report.spaceWarning().isEmpty()) {
             session.print("Space is low: " + report.spaceWarning());
         }
+        if (!report.healing().isEmpty()) {
+            session.print("Healing: " + report.healing());
+        }
         if (!report.rebalancing().isEmpty()) {
             session.print("Rebalancing: " + report.rebalancing());
         }

@@ -116,6 +116,12 @@ public final class VolumeCommands extends CliCommand.Group {
         @Option(names = "--deduplication", negatable = true, description = "store equal pieces of data only once")
         private Boolean deduplication;
 
+        @Option(
+                names = "--erasure-coding",
+                paramLabel = "CODE",
+                description = "replace the copies of older data by shards: auto, k+m such as 4+2, or off")
+        private String erasureCoding;
+
         @Option(names = "--mountable", description = "arrange the keys as a tree that can be mounted; cannot be undone")
         private boolean mountable;
 
@@ -152,6 +158,9 @@ public final class VolumeCommands extends CliCommand.Group {
             }
             if (deduplication != null) {
                 json.put("deduplication", deduplication);
+            }
+            if (erasureCoding != null) {
+                json.put("erasureCoding", erasureCoding);
             }
             if (mountable) {
                 json.put("mountable", true);
@@ -293,13 +302,20 @@ public final class VolumeCommands extends CliCommand.Group {
                             status.path("phase").asText() + (reason(volume).isEmpty() ? "" : ": " + reason(volume)))
                     .row("entries", usage.path("entries").asLong())
                     .row("size", ByteSize.format(usage.path("bytes").asLong()))
-                    .row("stored", ByteSize.format(usage.path("storedBytes").asLong()) + " on each replica")
+                    .row(
+                            "stored",
+                            ByteSize.format(usage.path("storedBytes").asLong())
+                                    + (volume.at("/redundancy/codedBytes").asLong() > 0
+                                            ? " before copies and parity"
+                                            : " on each replica"))
                     .row("quota", quota(volume.path("quota")))
                     .row("rate limits", RateLimitOptions.describe(volume))
                     .row("consistency", volume.path("consistency").asText())
                     .row("versioning", volume.path("versioning").asText())
                     .row("compression", volume.path("compression").asText())
                     .row("deduplication", volume.path("deduplication").asBoolean() ? "on" : "off")
+                    .row("erasure coding", RedundancyText.coding(volume))
+                    .row("may lose", RedundancyText.losses(volume))
                     .row("created", volume.path("createdAt").asText())
                     .row("group", volume.path("group").asText());
             if (volume.path("mountable").asBoolean()) {
@@ -351,7 +367,7 @@ public final class VolumeCommands extends CliCommand.Group {
             Map<String, Object> changes = settings.json();
             if (changes.isEmpty()) {
                 throw Failure.usage(
-                        "nothing to change: give --quota, --quota-entries, --requests-per-second, --bytes-per-second, --consistency, --compression, --deduplication, --mountable, --history-window or --label");
+                        "nothing to change: give --quota, --quota-entries, --requests-per-second, --bytes-per-second, --consistency, --compression, --deduplication, --erasure-coding, --mountable, --history-window or --label");
             }
             Answer<JsonNode> answer = session.client()
                     .exchange(ApiRequest.of("PATCH", path(name) + "?" + waitParameter(timeout()))

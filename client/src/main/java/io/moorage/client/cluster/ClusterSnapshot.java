@@ -174,6 +174,9 @@ public final class ClusterSnapshot {
 
     /** Only a group between two sizes lacks a member for the volume. Data in a group of another size is relocated instead. */
     private static int membersForData(GroupSnapshot group, Volume volume) {
+        if (group.code().isPresent()) {
+            return group.replicationFactor();
+        }
         return Math.max(
                 group.members().size(),
                 Math.min(group.replicationFactor(), volume.getSpec().getReplicas()));

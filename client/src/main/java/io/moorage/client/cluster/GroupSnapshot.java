@@ -1,6 +1,7 @@
 package io.moorage.client.cluster;
 
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -86,14 +87,29 @@ public final class GroupSnapshot {
         return Members.ids(members());
     }
 
-    /** Whether the group has one member too few or too many, as while one is replaced. A stable group has an odd number. */
-    public boolean isChangingMembers() {
-        return members().size() % 2 == 0;
+    /** The erasure code of a striped group; empty for a group of copies. */
+    public Optional<ErasureCode> code() {
+        return ErasureCode.of(id);
     }
 
-    /** How many members the group has at full strength. While it {@link #isChangingMembers}, the higher possible number. */
+    /** Who has which shard; empty for a group of copies. */
+    public Optional<GroupShards> shards() {
+        return code().map(code -> new GroupShards(this, code));
+    }
+
+    /** Whether the group has other than its {@link #replicationFactor} of members, as while one is replaced. */
+    public boolean isChangingMembers() {
+        return members().size() != replicationFactor();
+    }
+
+    /**
+     * How many members the group has at full strength. A group of copies that has not stored this, as before store format 14, has an odd
+     * number; with an even one, this is the next higher.
+     */
     public int replicationFactor() {
-        return members().size() + 1 - members().size() % 2;
+        int copies = description.getRedundancy().getCopies();
+        return code().map(ErasureCode::width)
+                .orElse(copies > 0 ? copies : members().size() + 1 - members().size() % 2);
     }
 
     /** How many replicas the extents of a volume of this group should have. */
@@ -202,9 +218,9 @@ public final class GroupSnapshot {
                 .isPresent();
     }
 
-    /** Whether the group can store extents for volumes of other groups. */
+    /** Whether the group can store copies of extents for volumes of other groups. */
     public boolean isSharedDataGroup() {
-        return knowsDataGroups() && !leader.orElseThrow().getDedicated() && !isClosed();
+        return knowsDataGroups() && code().isEmpty() && !leader.orElseThrow().getDedicated() && !isClosed();
     }
 
     /** Returns the volumes that have migrated to other groups, or are migrating. */
@@ -220,6 +236,16 @@ public final class GroupSnapshot {
     /** Whether the group can store extents, in this number of replicas, of a volume whose home group is given. */
     public boolean canStoreFor(GroupSnapshot home, int replicas) {
         return !isChangingMembers() && replicationFactor() == replicas && (id.equals(home.id) || isSharedDataGroup());
+    }
+
+    /** Whether the group is striped with this code, and all its members can store new shards now. */
+    public boolean canStoreShards(ErasureCode code) {
+        return shards().filter(shards -> shards.code().equals(code) && shards.areAllComplete())
+                        .isPresent()
+                && leader.isPresent()
+                && !isChangingMembers()
+                && !isClosed()
+                && !hasFullMember();
     }
 
     /** Whether so many disks are full that no majority takes new data. */
@@ -252,20 +278,25 @@ public final class GroupSnapshot {
         return memberIds().stream()
                 .filter(member -> !is(ReplicaHealth.UP_TO_DATE, member))
                 .findFirst()
-                .map(member -> "its replica on " + member + " " + problemOf(member));
+                .map(member -> "its replica on " + member + " " + problemOf(member))
+                .or(() -> shards().flatMap(GroupShards::problem));
     }
 
     /**
      * Whether a majority of healthy members remains when any one member stops. Always true for a group of one, so that its node can be
-     * restarted at all.
+     * restarted at all. A striped group must also have all its shards.
      */
     public boolean canLoseMember() {
-        return leader.isPresent() && (members().size() == 1 || healthyMembers() > majority());
+        return leader.isPresent()
+                && (members().size() == 1 || healthyMembers() > majority())
+                && shards().flatMap(GroupShards::problem).isEmpty();
     }
 
-    /** Whether a majority of the members is healthy, so that nothing is lost with the others. */
+    /** Whether a majority of the members is healthy, and in a striped group has enough shards, so that nothing is lost with the others. */
     public boolean hasHealthyMajority() {
-        return leader.isPresent() && healthyMembers() >= majority();
+        return leader.isPresent()
+                && healthyMembers() >= majority()
+                && shards().map(GroupShards::hasEnough).orElse(true);
     }
 
     private int majority() {

@@ -1,8 +1,7 @@
 package io.moorage.client.rpc;
 
-import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.protobuf.ProtoUtils;
+import io.moorage.protocol.ErrorDetails;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ErrorDetail;
@@ -15,9 +14,6 @@ import javax.net.ssl.SSLHandshakeException;
  */
 public final class CallFailure extends RuntimeException {
     private static final long serialVersionUID = 1;
-    private static final Metadata.Key<ErrorDetail> DETAIL =
-            Metadata.Key.of("moorage-error-bin", ProtoUtils.metadataMarshaller(ErrorDetail.getDefaultInstance()));
-
     private final transient ErrorDetail detail;
     private final boolean timedOut;
 
@@ -42,8 +38,7 @@ public final class CallFailure extends RuntimeException {
 
     /** Reads from a gRPC error what the node reported, or else that it could not be reached or was too slow. */
     public static ErrorDetail detail(Throwable thrown) {
-        Metadata trailers = Status.trailersFromThrowable(thrown);
-        ErrorDetail detail = trailers == null ? null : trailers.get(DETAIL);
+        ErrorDetail detail = ErrorDetails.of(thrown).orElse(null);
         if (detail != null) {
             return detail;
         }

@@ -18,12 +18,15 @@ import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeServiceGrpc;
 import io.moorage.protocol.v1.ReconfigureGroupRequest;
 import io.moorage.protocol.v1.RecoverGroupRequest;
+import io.moorage.protocol.v1.Redundancy;
 import io.moorage.protocol.v1.RemoveGroupRequest;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.RewriteReplicaRequest;
 import io.moorage.protocol.v1.Role;
+import io.moorage.protocol.v1.SetGroupRedundancyRequest;
 import io.moorage.protocol.v1.SetKeyNotesRequest;
 import io.moorage.protocol.v1.SetKeysRequest;
+import io.moorage.protocol.v1.SetRedundancy;
 import io.moorage.protocol.v1.StartScrubRequest;
 import io.moorage.protocol.v1.TransferLeadershipRequest;
 import io.moorage.protocol.v1.UnwrappedRing;
@@ -32,6 +35,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -131,6 +135,24 @@ public final class ClusterAdmin {
                 .addAllMembers(members)
                 .build();
         call(nodeAddress, CHANGE_TIMEOUT, stub -> stub.createGroup(request));
+    }
+
+    /** Creates an empty replica that waits to be added. That of a striped group gets the node's shards of the group's former ids. */
+    public void prepareReplica(String nodeAddress, GroupId group, Set<GroupId> predecessors) {
+        CreateGroupRequest request = CreateGroupRequest.newBuilder()
+                .setGroupId(group.toBytes())
+                .addAllPredecessors(predecessors.stream().map(GroupId::toBytes).toList())
+                .build();
+        call(nodeAddress, CHANGE_TIMEOUT, stub -> stub.createGroup(request));
+    }
+
+    /** Stores how a group keeps bytes. Fails with PRECONDITION_FAILED if it has another redundancy than the expected one. */
+    public void setRedundancy(GroupId group, Redundancy expected, Redundancy next) {
+        SetGroupRedundancyRequest request = SetGroupRedundancyRequest.newBuilder()
+                .setGroupId(group.toBytes())
+                .setChange(SetRedundancy.newBuilder().setExpected(expected).setNext(next))
+                .build();
+        call(leaderAddress(group), CHANGE_TIMEOUT, stub -> stub.setGroupRedundancy(request));
     }
 
     /**

@@ -1,9 +1,12 @@
 package io.moorage.client.rpc;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cold.ColdObjects;
 import io.moorage.protocol.GroupId;
@@ -27,10 +30,13 @@ import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.PendingRelease;
 import io.moorage.protocol.v1.PlanTiersRequest;
 import io.moorage.protocol.v1.PlanTiersResponse;
+import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.protocol.v1.Slot;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -124,7 +130,13 @@ public final class ExtentCalls {
 
     /** Returns those of the extents of which a member has no good copy. */
     public List<Extent> missing(Member member, ByteString group, long volume, List<Extent> extents) {
+        return missing(member, group, volume, extents, Duration.ZERO);
+    }
+
+    /** Returns those of the extents of which a member has no good copy of at least this age. */
+    public List<Extent> missing(Member member, ByteString group, long volume, List<Extent> extents, Duration minAge) {
         FindMissingRequest request = FindMissingRequest.newBuilder()
+                .setMinAgeMs(minAge.toMillis())
                 .setGroupId(group)
                 .setVolumeId(volume)
                 .addAllExtents(extents)
@@ -155,21 +167,58 @@ public final class ExtentCalls {
         }
     }
 
-    /** Whether the replicas that answer all lack an extent. Asks them only if each has reported missing extents. */
+    /** Whether the replicas that answer all lack an extent, or have too few of its shards. Asks them only if that may be so. */
     public boolean isLost(VolumeRef volume, Extent located) {
         boolean isAtHome = located.getGroupId().isEmpty();
         GroupId place = directory.current(isAtHome ? volume.group() : GroupId.of(located.getGroupId()));
         long owner = isAtHome ? volume.id() : located.getOwnerId();
-        return directory
-                .recentSnapshot()
-                .group(place)
-                .filter(group ->
+        Optional<GroupSnapshot> found = directory.recentSnapshot().group(place);
+        Optional<GroupShards> shards = found.flatMap(GroupSnapshot::shards);
+        if (shards.isPresent()) {
+            return !shards.get().hasEnough()
+                    && !lackingShards(shards.get(), owner, List.of(id(located))).isEmpty();
+        }
+        return found.filter(group ->
                         group.replicas().values().stream().allMatch(replica -> replica.getMissingExtents() > 0))
                 .filter(group -> group.members().stream()
                         .filter(member -> group.replica(member.getNodeId()).isPresent())
                         .noneMatch(member -> missing(member, place.toBytes(), owner, List.of(id(located)))
                                 .isEmpty()))
                 .isPresent();
+    }
+
+    /**
+     * Returns the extents of which fewer than k shards can be read now.
+     *
+     * @param extents empty: all that members know to lack. If too few slots answer, the result is then one extent without an id
+     */
+    public List<Extent> lackingShards(GroupShards shards, long owner, List<Extent> extents) {
+        Multiset<Extent> lacking = HashMultiset.create();
+        int spare = -shards.code().data();
+        for (Slot slot : shards.slots()) {
+            Optional<Member> member = shards.group().members().stream()
+                    .filter(each -> each.getNodeId().equals(slot.getOwner()))
+                    .filter(each -> shards.group()
+                            .replica(each.getNodeId())
+                            .filter(ReplicaInfo::hasSlot)
+                            .isPresent())
+                    .findFirst();
+            try {
+                if (member.isPresent()) {
+                    lacking.addAll(missing(member.get(), shards.group().id().toBytes(), owner, extents));
+                    spare++;
+                }
+            } catch (MoorageException e) {
+                // Its shards cannot be read now.
+            }
+        }
+        if (spare < 0) {
+            return extents.isEmpty() ? List.of(Extent.getDefaultInstance()) : extents;
+        }
+        int tolerated = spare;
+        return lacking.elementSet().stream()
+                .filter(extent -> lacking.count(extent) > tolerated)
+                .toList();
     }
 
     /** Returns the id of an extent, without its other fields. */

@@ -1,9 +1,13 @@
 package io.moorage.client.transfer;
 
+import com.google.protobuf.ByteString;
 import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Extent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Ranges of extents that are read in order. An {@link Extent} stands for the part of it given by its offset and length.
@@ -28,6 +32,22 @@ public final class ExtentRanges {
     /** Whether bytes remain, and the next ones are in a cold store. */
     boolean isNextCold() {
         return range < ranges.size() && ColdPlaces.isCold(ranges.get(range));
+    }
+
+    /** Returns the erasure code of the next bytes; empty unless they are in a striped group. */
+    Optional<ErasureCode> nextCode() {
+        ByteString group = ranges.get(range).getGroupId();
+        return group.isEmpty() ? Optional.empty() : ErasureCode.of(GroupId.of(group));
+    }
+
+    /** Like {@link #remaining}, but a read from a striped group ends with its extent. */
+    long remainingForOneRead() {
+        return nextCode().isPresent() ? ranges.get(range).getLength() - offsetInRange : remaining;
+    }
+
+    /** Returns up to so many bytes of the present range. */
+    List<Extent> nextOfOneExtent(int maxBytes) {
+        return next(Math.min(ranges.get(range).getLength() - offsetInRange, maxBytes));
     }
 
     /** Returns the rest of the present range, up to the next multiple of so many bytes in its extent. */

@@ -10,6 +10,7 @@ import io.moorage.client.rpc.ReadBudget;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -96,7 +98,7 @@ public final class StoredReader implements ExtentDecoder.Source {
     private void readExtents(ExtentRanges rest, OutputStream out) throws IOException {
         ReadBudget budget = channels.readBudget();
 
-        Deque<FailoverRead> reads = new ArrayDeque<>();
+        Deque<PendingRead> reads = new ArrayDeque<>();
         byte[] buffer = new byte[(int) Math.min(BUFFER_BYTES, rest.remaining())];
         try {
             while (rest.remaining() > 0 || !reads.isEmpty()) {
@@ -116,7 +118,7 @@ public final class StoredReader implements ExtentDecoder.Source {
                 budget.release(reads.remove().pieces());
             }
         } finally {
-            for (FailoverRead read : reads) {
+            for (PendingRead read : reads) {
                 read.cancel();
                 budget.release(read.pieces());
             }
@@ -136,17 +138,22 @@ public final class StoredReader implements ExtentDecoder.Source {
     }
 
     /** Starts the next call. The caller has taken memory for one piece; takes more if there is plenty. */
-    private void startRead(ExtentRanges rest, Deque<FailoverRead> reads) {
-        int pieces = takeMorePieces(rest, PIECES_PER_CALL);
-        List<Extent> ranges = rest.next(pieces * ReadBudget.PIECE_BYTES);
+    private void startRead(ExtentRanges rest, Deque<PendingRead> reads) {
+        Optional<ErasureCode> code = rest.nextCode();
+        int pieces = takeMorePieces(
+                rest, PIECES_PER_CALL * code.map(ErasureCode::data).orElse(1));
+        int bytes = pieces * ReadBudget.PIECE_BYTES;
+        List<Extent> ranges = code.isPresent() ? rest.nextOfOneExtent(bytes) : rest.next(bytes);
         VolumeRef place = place(ranges.get(0));
-        FailoverRead read = new FailoverRead(
-                place,
-                ranges,
-                pieces,
-                members(place.group(), ranges.get(0)),
-                channels,
-                place.id() == volume.id() ? minVersion : 0);
+        PendingRead read = code.isPresent()
+                ? new StripedRead(place, code.get(), ranges.get(0), pieces, directory, channels)
+                : new FailoverRead(
+                        place,
+                        ranges,
+                        pieces,
+                        members(place.group(), ranges.get(0)),
+                        channels,
+                        place.id() == volume.id() ? minVersion : 0);
         // Queued before it starts, so that its memory is released even if starting fails.
         reads.add(read);
         read.start();
@@ -169,7 +176,7 @@ public final class StoredReader implements ExtentDecoder.Source {
     private int takeMorePieces(ExtentRanges rest, int max) {
         int pieces = 1;
         while (pieces < max
-                && rest.remaining() > (long) pieces * ReadBudget.PIECE_BYTES
+                && rest.remainingForOneRead() > (long) pieces * ReadBudget.PIECE_BYTES
                 && channels.readBudget().takeSpare()) {
             pieces++;
         }

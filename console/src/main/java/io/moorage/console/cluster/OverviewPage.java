@@ -25,7 +25,12 @@ public record OverviewPage(
         Health health, ClusterState cluster, TrafficHistory.Overview traffic, List<JobRow> jobs, String jobsProblem) {
     /** The answer of GET /storage/health. */
     public record Health(
-            String status, String reason, String rebalancing, List<ListedVolume> volumes, List<ListedNode> nodes) {}
+            String status,
+            String reason,
+            String rebalancing,
+            String healing,
+            List<ListedVolume> volumes,
+            List<ListedNode> nodes) {}
 
     /** A job as the REST API shows it. */
     public record JobRow(

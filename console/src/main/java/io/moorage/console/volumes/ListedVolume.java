@@ -2,6 +2,7 @@ package io.moorage.console.volumes;
 
 import io.moorage.admin.control.ManagedVolume.EncryptionState;
 import io.moorage.admin.control.ManagedVolume.ReplicaStatus;
+import io.moorage.client.cluster.LossTolerance;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
@@ -20,6 +21,7 @@ public record ListedVolume(
         Quota quota,
         String compression,
         boolean deduplication,
+        Coding redundancy,
         long historyWindowSeconds,
         @Nullable String historySince,
         @Nullable EncryptionState encryption,
@@ -35,6 +37,16 @@ public record ListedVolume(
         /** Returns what compression and deduplication save, less what snapshots and history take; at least 0. */
         public long savedBytes() {
             return Math.max(0, bytes - storedBytes - coldBytes - borrowedBytes);
+        }
+    }
+
+    /** The erasure code in effect, what it saves, and what may be lost for bytes and for names. */
+    public record Coding(
+            @Nullable String code, long codedBytes, long savedBytes, LossTolerance bytes, LossTolerance names) {
+        /** Returns a text such as "2 disks or 1 zone". */
+        public static String describe(LossTolerance losses) {
+            return Words.count(losses.disks(), "disk")
+                    + (losses.zones() == 0 ? "" : " or " + Words.count(losses.zones(), "zone"));
         }
     }
 

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -42,6 +43,7 @@ public record VolumeSetting(
         of("Space",     "/quota/entries",                "--quota-entries",       Kind.COUNT,   "Quota of entries",    "Files, objects and keys together."),
         of("Space",     "/compression",                  "--compression",         Kind.CHOICE,  "Compression",         "zstd saves more, lz4 is faster. A change rewrites existing data.", "lz4", "zstd", "none"),
         of("Space",     "/deduplication",                "--deduplication",       Kind.SWITCH,  "Deduplication",       "Stores equal pieces of data once."),
+        of("Space",     "/erasureCoding",                "--erasure-coding",      Kind.CHOICE,  "Erasure coding",      "Replaces the copies of older data by shards. auto needs 4 nodes, and k+m needs k+m.", "off", "auto", "2+2", "3+2", "4+2"),
         of("Behaviour", "/historyWindowSeconds",         "--history-window",      Kind.SECONDS, "History window",      "Such as 24h. Every moment in it can be restored. Shortening it discards history."),
         of("Behaviour", "/consistency",                  "--consistency",         Kind.CHOICE,  "Consistency",         "Of reads that choose none.", "quorum", "strong", "eventual"),
         of("Behaviour", "/mountable",                    "--mountable",           Kind.SWITCH,  "Mountable",           "Arranges the keys as a tree that can be mounted. It cannot be turned off."),
@@ -71,6 +73,13 @@ public record VolumeSetting(
             }
         }
         return changes;
+    }
+
+    /** Returns the choices with the present value, which may have been set elsewhere. Without it, saving would change it. */
+    public List<String> choicesWith(String value) {
+        return choices.contains(value)
+                ? choices
+                : Stream.concat(choices.stream(), Stream.of(value)).toList();
     }
 
     /** Returns the value for the form, from the JSON of a volume. A switch is "on" or "". */

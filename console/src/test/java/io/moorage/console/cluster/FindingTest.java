@@ -7,6 +7,7 @@ import io.moorage.api.cluster.ResourceAccess.ClusterCondition;
 import io.moorage.api.cluster.ResourceAccess.ClusterState;
 import io.moorage.api.cluster.TrafficHistory.Growth;
 import io.moorage.api.cluster.TrafficHistory.Overview;
+import io.moorage.client.cluster.LossTolerance;
 import io.moorage.console.cluster.OverviewPage.Health;
 import io.moorage.console.cluster.OverviewPage.JobRow;
 import io.moorage.console.volumes.ListedVolume;
@@ -26,6 +27,7 @@ class FindingTest {
                 new ListedVolume.Quota(0, 0),
                 "lz4",
                 false,
+                new ListedVolume.Coding(null, 0, 0, new LossTolerance(2, 0), new LossTolerance(1, 0)),
                 0,
                 null,
                 encryption,
@@ -45,6 +47,7 @@ class FindingTest {
                 "Degraded",
                 "",
                 "",
+                "",
                 List.of(volume("a", "Degraded", null), volume("b", "Degraded", null)),
                 List.of(node("n0", "Unreachable")));
         assertThat(Finding.of(
@@ -55,7 +58,7 @@ class FindingTest {
 
     private static OverviewPage overview(String nodeState, long freeBytes, long bytesPerDay) {
         return new OverviewPage(
-                new Health("Ready", "", "", List.of(), List.of(node("n0", nodeState), node("n1", "Ready"))),
+                new Health("Ready", "", "", "", List.of(), List.of(node("n0", nodeState), node("n1", "Ready"))),
                 new ClusterState("main", "storage", List.of(), 2 * freeBytes, freeBytes, true, false),
                 new Overview(List.of(), List.of(), List.of(), new Growth(bytesPerDay, "2026-01-01T00:00:00Z"), ""),
                 List.of(),
@@ -86,6 +89,7 @@ class FindingTest {
         Health health = new Health(
                 "Degraded",
                 "Kubernetes is away",
+                "",
                 "",
                 List.of(
                         volume("a", "Degraded", null),

@@ -1,6 +1,7 @@
 package io.moorage.crds.generate;
 
 import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -18,6 +19,7 @@ final class ClusterSchemaSize {
             "status.coldStores",
             "status.deletedVolumes",
             "status.groups",
+            "status.healing",
             "status.nodes");
 
     /**
@@ -30,13 +32,40 @@ final class ClusterSchemaSize {
             "spec.mover.volumes",
             "spec.mover.env.valueFrom");
 
+    /** Sources of a pod's volumes that are unlisted too: the drivers that Kubernetes has replaced by CSI, and other rare ones. */
+    private static final List<String> RARE_VOLUME_SOURCES = List.of(
+            "awsElasticBlockStore",
+            "azureDisk",
+            "azureFile",
+            "cephfs",
+            "cinder",
+            "fc",
+            "flexVolume",
+            "flocker",
+            "gcePersistentDisk",
+            "gitRepo",
+            "glusterfs",
+            "iscsi",
+            "photonPersistentDisk",
+            "portworxVolume",
+            "quobyte",
+            "rbd",
+            "scaleIO",
+            "storageos",
+            "vsphereVolume");
+
     private ClusterSchemaSize() {}
 
     static void reduce(JSONSchemaProps root) {
         UNDESCRIBED.forEach(path -> find(root, path).getProperties().values().forEach(ClusterSchemaSize::abridge));
         visit("", find(root, "spec.podTemplate"), ClusterSchemaSize::shortenPodField);
         visit("", find(root, "spec.api.podTemplate"), ClusterSchemaSize::shortenPodField);
-        for (String path : UNLISTED) {
+        List<String> unlisted = new ArrayList<>(UNLISTED);
+        for (String source : RARE_VOLUME_SOURCES) {
+            unlisted.add("spec.podTemplate.spec.volumes." + source);
+            unlisted.add("spec.api.podTemplate.spec.volumes." + source);
+        }
+        for (String path : unlisted) {
             JSONSchemaProps type = find(root, path);
             JSONSchemaProps name = type.getProperties().get("name");
             type.setProperties(name == null ? Map.of() : Map.of("name", name));

@@ -12,6 +12,7 @@ import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageNodes;
 import io.moorage.crds.StorageUser;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeMarks;
@@ -22,6 +23,7 @@ import io.moorage.crds.VolumeStatus;
 import io.moorage.mount.csi.v1.CapacityRange;
 import io.moorage.mount.csi.v1.VolumeContentSource;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.stripe.CodeChoice;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -142,10 +144,17 @@ final class ClaimVolumes {
             ResourceHandle handle, long bytes, ClassParameters parameters, VolumeContentSource source) {
         ResourceHandle cluster = new ResourceHandle(
                 handle.namespace(), parameters.spec().clusterRef().name());
-        if (resources.at(StorageCluster.class, cluster).get() == null) {
+        StorageCluster found = resources.at(StorageCluster.class, cluster).get();
+        if (found == null) {
             throw CsiCalls.invalid(
                     "StorageCluster " + cluster + " does not exist; create it, or correct the StorageClass");
         }
+        Optional.ofNullable(parameters.spec().erasureCoding())
+                .flatMap(setting ->
+                        CodeChoice.of(setting, StorageNodes.zones(found)).refusal())
+                .ifPresent(why -> {
+                    throw CsiCalls.invalid("erasureCoding of the StorageClass: " + why);
+                });
         VolumeSpecBuilder spec =
                 VolumeSpecBuilder.builder(parameters.spec()).size(bytes == 0 ? null : new Quantity(quantity(bytes)));
         if (source.hasSnapshot()) {
@@ -238,7 +247,7 @@ final class ClaimVolumes {
                 other -> isObserved(other)
                         ? PromisedSpace.grantedBytes(other)
                         : PromisedSpace.bytes(other.getSpec().size()));
-        PromisedSpace.refusal(cluster, othersBytes, bytes, volume.getSpec().replicas(), ByteSize::formatQuantity)
+        PromisedSpace.refusal(cluster, othersBytes, bytes, PromisedSpace.diskFactor(volume), ByteSize::formatQuantity)
                 .ifPresent(why -> {
                     throw CsiCalls.failure(Status.OUT_OF_RANGE, why);
                 });

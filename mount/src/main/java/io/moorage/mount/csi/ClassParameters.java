@@ -7,6 +7,7 @@ import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.config.Documents;
+import io.moorage.protocol.stripe.CodeChoice;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,7 @@ record ClassParameters(String namespace, VolumeSpec spec, Optional<String> claim
     private static final String CLUSTER = "cluster";
     private static final String NAMESPACE = "clusterNamespace";
     private static final String SPEC = "volumeSpec";
+    private static final String ERASURE_CODING = "erasureCoding";
 
     /** The first four come from the claim. With the others, a claim would be read-only or begin with the data of another. */
     private static final List<String> REFUSED_FIELDS = List.of(
@@ -47,8 +49,8 @@ record ClassParameters(String namespace, VolumeSpec spec, Optional<String> claim
 
     /** Throws INVALID_ARGUMENT for a parameter that is missing, unknown or invalid. */
     static ClassParameters parse(Map<String, String> parameters) {
-        refuseUnknown("StorageClass", parameters, List.of(CLUSTER, NAMESPACE, SPEC, EXCLUSIVE));
-        VolumeSpec spec = readSpec(parameters.getOrDefault(SPEC, ""))
+        refuseUnknown("StorageClass", parameters, List.of(CLUSTER, NAMESPACE, SPEC, EXCLUSIVE, ERASURE_CODING));
+        VolumeSpec spec = withCoding(readSpec(parameters.getOrDefault(SPEC, "")), parameters)
                 .clusterRef(new Reference(name(parameters, CLUSTER)))
                 .mountable(true)
                 .build();
@@ -58,6 +60,19 @@ record ClassParameters(String namespace, VolumeSpec spec, Optional<String> claim
                 Optional.ofNullable(parameters.get(OF_KUBERNETES + "pvc/name"))
                         .map(name -> parameters.get(OF_KUBERNETES + "pvc/namespace") + "/" + name),
                 isExclusive("StorageClass", parameters));
+    }
+
+    private static VolumeSpecBuilder withCoding(VolumeSpecBuilder spec, Map<String, String> parameters) {
+        String text = parameters.get(ERASURE_CODING);
+        if (text == null) {
+            return spec;
+        }
+        String source = "the parameter " + ERASURE_CODING + " of the StorageClass";
+        if (spec.erasureCoding() != null) {
+            throw CsiCalls.invalid(source + " is in " + SPEC + " too; remove one of them");
+        }
+        return spec.erasureCoding(CodeChoice.normalize(text)
+                .orElseThrow(() -> CsiCalls.invalid(source + " is '" + text + "'; it must be " + CodeChoice.SETTINGS)));
     }
 
     /** Throws INVALID_ARGUMENT unless the parameter is absent, "true" or "false". */

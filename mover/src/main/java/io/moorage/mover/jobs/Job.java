@@ -35,7 +35,7 @@ public interface Job extends AutoCloseable {
      */
     Next step(Pace pace) throws IOException, InterruptedException;
 
-    /** Sets volume, what, why, the bytes done and left, and results. Must not block. */
+    /** Sets volume, what, why, the bytes done and left, those moved outside the budget, and results. Must not block. */
     void describe(JobStatus.Builder status);
 
     /** Frees what the steps have opened. Called when the job ends, and after each failure; the next step opens it again. */

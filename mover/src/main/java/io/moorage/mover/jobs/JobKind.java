@@ -19,14 +19,17 @@ public enum JobKind {
     REPLICATION( "replication", 4, 16, Turn.ONE_STEP),
     /** Rolls a volume back for its role, and measures its lag. Both must work while its site is unreachable. */
     SITE_ROLE(   "site-role",   4, 16, Turn.ONE_STEP),
-    /** Moves extents out of groups that have the wrong number of replicas or are being removed. */
+    /** Moves extents out of groups that have the wrong number of replicas or the wrong erasure code, or are being removed. */
     REDUNDANCY(  "move",        1, 16, Turn.ONE_STEP),
+    /** Only reports: storage nodes fetch their missing extents by themselves, outside the budget. */
+    HEALING(     "healing",     1,  1, Turn.ONE_STEP),
     RELEASE(     "release",     1,  4, Turn.ONE_STEP),
     BACKUP(      "backup",      2,  4, Turn.WHOLE_ATTEMPT),
     /** Has a lane for each group, because clones of one source must get their own copies one after the other. */
     MIGRATION(   "migration",   1,  4, Turn.ONE_STEP),
     REWRITE(     "rewrite",     1,  4, Turn.ONE_STEP),
     COMPACTION(  "compaction",  2,  4, Turn.ONE_STEP),
+    CODING(      "coding",      1,  4, Turn.ONE_STEP),
     BALANCE(     "move",        1,  1, Turn.ONE_STEP),
     /** All work on cold stores has one lane, so that no offload is under way while their bytes are counted. */
     TIERING(     "cold",        1,  1, Turn.ONE_STEP),

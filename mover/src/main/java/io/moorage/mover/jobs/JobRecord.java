@@ -123,8 +123,8 @@ final class JobRecord {
                 .mergeFrom(failure.build())
                 .setId(job.id())
                 .setKind(job.kind().label())
-                .setStartedMs(startedMs)
-                .setMovedBytes(pace.takenBytes());
+                .setStartedMs(startedMs);
+        status.setMovedBytes(status.getMovedBytes() + pace.takenBytes());
         addRates(status, nowNanos);
         if (hasEnded()) {
             return status.setState(next.state())

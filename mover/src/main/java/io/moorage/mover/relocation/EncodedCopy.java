@@ -1,5 +1,6 @@
 package io.moorage.mover.relocation;
 
+import io.moorage.admin.places.ExtentCopy;
 import io.moorage.admin.places.Places;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageClient;

@@ -20,8 +20,8 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Moves about the planned number of bytes from one group to another, batch by batch. It takes only extents of volumes that want as many
- * replicas as the target has. Not thread-safe.
+ * Moves about the planned number of bytes from one group to another, batch by batch. It takes only extents of volumes that want the
+ * target's redundancy. Not thread-safe.
  */
 @NullMarked
 public final class GroupMove {
@@ -38,13 +38,14 @@ public final class GroupMove {
         this.client = client;
         this.cluster = cluster;
         this.plan = plan;
+        GroupSnapshot from = cluster.group(plan.from()).orElseThrow();
         GroupSnapshot to = cluster.group(plan.to()).orElseThrow();
         CallOptions quorum = CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM);
         for (GroupSnapshot home : to.isChangingMembers() ? List.<GroupSnapshot>of() : cluster.ledGroups()) {
             for (Volume volume : client.calls()
                     .listVolumes(home.id(), ListVolumesRequest.newBuilder(), quorum)
                     .getVolumesList()) {
-                if (home.replicasOf(volume) == to.replicationFactor()
+                if (MisplacedExtents.suits(from, to, home, volume)
                         && volume.getOwnerId() != 0
                         && MisplacedExtents.bytesByGroup(cluster, home.id(), volume)
                                 .containsKey(plan.from())) {

@@ -1,6 +1,7 @@
 package io.moorage.mover.relocation;
 
 import com.google.protobuf.ByteString;
+import io.moorage.admin.places.ExtentCopy;
 import io.moorage.admin.places.Place;
 import io.moorage.admin.places.Places;
 import io.moorage.client.CallOptions;
@@ -30,13 +31,13 @@ import org.jspecify.annotations.NullMarked;
  * <pre>
  *   1. select    the caller lists extents at their home group                            {@link ExtentScan}
  *   2. copy      each gets a copy under a new id                                         {@link ExtentCopy}
- *   3. verify    every replica of the target has the copy, with the right checksum
+ *   3. verify    every replica of the target has its copy or shard, and the checksum is right
  *   4. swap      the home group names the copy, if the extent is still where it was      MoveExtents
  *   5. release   the home group's outbox frees the former copy                           {@link OutboxDelivery}
  * </pre>
  *
- * <p>The process may end at any point: audits free copies that nothing refers to. A new kind of place needs a {@link Place} and an
- * {@link ExtentCopy}, and nothing else here. Thread-safe.
+ * <p>The process may end at any point: audits free copies that nothing refers to. A new kind of place needs a {@link Place}, and
+ * nothing here. Thread-safe.
  */
 @NullMarked
 public final class Relocation {
@@ -80,14 +81,18 @@ public final class Relocation {
      */
     public void moveTo(ByteString target, Batch batch) throws IOException, InterruptedException {
         for (Map.Entry<Place, List<StoredExtent>> source : bySource(batch).entrySet()) {
-            run(between(source.getKey(), places.of(target)), new Batch(source.getValue(), batch.listedAtMs));
+            run(
+                    places.of(target).copyFrom(source.getKey(), home, volume),
+                    new Batch(source.getValue(), batch.listedAtMs));
         }
     }
 
     /** Gives the volume its own copies of extents, each in the place that has the extent. */
     public void copyInPlace(Batch batch) throws IOException, InterruptedException {
         for (Map.Entry<Place, List<StoredExtent>> source : bySource(batch).entrySet()) {
-            run(between(source.getKey(), source.getKey()), new Batch(source.getValue(), batch.listedAtMs));
+            run(
+                    source.getKey().copyFrom(source.getKey(), home, volume),
+                    new Batch(source.getValue(), batch.listedAtMs));
         }
     }
 
@@ -105,24 +110,6 @@ public final class Relocation {
         return batch.extents.stream()
                 .collect(Collectors.groupingBy(
                         extent -> places.of(home, extent), LinkedHashMap::new, Collectors.toList()));
-    }
-
-    private ExtentCopy between(Place from, Place to) throws IOException {
-        if (!to.isOnNodes()) {
-            return new ObjectCopy(client, home, volume, from, to);
-        }
-        return from.isOnNodes()
-                ? new NodeCopy(client, home, volume, led(from), led(to))
-                : new UploadedCopy(client, home, volume, from, led(to).id());
-    }
-
-    private GroupSnapshot led(Place place) {
-        GroupId id = GroupId.of(place.id());
-        return cluster.group(id)
-                .filter(group -> group.leader().isPresent())
-                .orElseThrow(() -> new MoorageException(
-                        ErrorCode.ERROR_CODE_UNAVAILABLE,
-                        "group " + id + " has no leader; see status.groups of the StorageCluster"));
     }
 
     private void run(ExtentCopy copy, Batch batch) throws IOException, InterruptedException {

@@ -172,7 +172,7 @@ public final class VolumeMigration {
     public void finish(Volume volume) {
         emigrate(volume.getId(), Emigrate.newBuilder().setFinish(true));
         // Tells the data groups. If this fails, the next routine audit does.
-        new ExtentAudit(client.extents(), client.calls(), ExtentAudit.DEFAULT_GRACE, true).audit(cluster, source.id());
+        new ExtentAudit(client, ExtentAudit.DEFAULT_GRACE, true).audit(cluster, source.id());
     }
 
     /** Ends the migration of a volume that is not sealed. */

@@ -42,8 +42,7 @@ final class AuditJob extends UpkeepJob {
         if (steps.isEmpty()) {
             MoorageClient client = cluster.client();
             findings = Findings.NONE;
-            steps.addAll(new ExtentAudit(client.extents(), client.calls(), ExtentAudit.DEFAULT_GRACE, true)
-                    .begin(cluster.describe(), home));
+            steps.addAll(new ExtentAudit(client, ExtentAudit.DEFAULT_GRACE, true).begin(cluster.describe(), home));
         } else {
             findings = findings.plus(steps.remove().get());
         }

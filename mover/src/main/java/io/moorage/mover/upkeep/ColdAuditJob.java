@@ -2,7 +2,7 @@ package io.moorage.mover.upkeep;
 
 import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
-import io.moorage.admin.audit.ColdAudit;
+import io.moorage.admin.audit.VolumeAudit;
 import io.moorage.admin.places.Places;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.mover.assignment.AssignedCluster;
@@ -28,11 +28,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Runs the {@link ColdAudit} of a volume in each of its stores once a day, with a step for each shard. Deletes an orphan when a second
+ * Runs the {@link VolumeAudit} of a volume in each of its stores once a day, with a step for each shard. Deletes an orphan when a second
  * audit, after the grace for readers, finds it again.
  */
 @NullMarked
@@ -45,7 +46,7 @@ final class ColdAuditJob extends UpkeepJob {
     private final long volumeId;
 
     /** The audits that the running round has still to finish, by store. */
-    private final Map<ByteString, ColdAudit> audits = new LinkedHashMap<>();
+    private final Map<ByteString, VolumeAudit> audits = new LinkedHashMap<>();
 
     private final Map<ByteString, String> problems = new HashMap<>();
     private Set<Extent> formerOrphans = Set.of();
@@ -108,8 +109,8 @@ final class ColdAuditJob extends UpkeepJob {
         if (cold.wasRecovered(home)) {
             cluster.access().getColdStoresList().forEach(store -> stores.add(store.getId()));
         }
-        stores.forEach(
-                store -> audits.put(store, new ColdAudit(cluster.client(), snapshot, home, volume, store, true)));
+        stores.forEach(store ->
+                audits.put(store, VolumeAudit.ofColdStore(cluster.client(), snapshot, home, volume, store, true)));
         problems.keySet().retainAll(stores);
         orphans.clear();
         hasLosses = false;
@@ -135,12 +136,14 @@ final class ColdAuditJob extends UpkeepJob {
         }
     }
 
-    private void finish(ByteString store, ColdAudit.Differences differences) {
+    private void finish(ByteString store, VolumeAudit.Differences differences) {
         audits.remove(store);
         differences.orphans().forEach(orphan -> (formerOrphans.contains(orphan) ? doomed : orphans).add(orphan));
-        hasLosses |= !differences.lost().isEmpty();
+        Optional<Extent> loss =
+                differences.unmended().stream().filter(ColdPlaces::isCold).findFirst();
+        hasLosses |= loss.isPresent();
         problems.remove(store);
-        differences.lost().stream().findFirst().ifPresent(place -> problems.put(store, ColdAudit.describeLoss(place)));
+        loss.ifPresent(place -> problems.put(store, VolumeAudit.describeLoss(place)));
     }
 
     @Override

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
 
-/** Finds the work on extents in groups: releases, audits, moves between groups, rewrites, and compactions. */
+/** Finds the work on extents in groups: releases, audits, moves between groups, rewrites, compactions, and erasure coding. Also reports healing. */
 @NullMarked
 public final class ExtentWork implements SurveyJob.Finder {
     /** How long to skip a group in which a move found no extents. Other groups may have extents in it that nothing refers to. */
@@ -50,7 +50,13 @@ public final class ExtentWork implements SurveyJob.Finder {
             if (volume.getTree().getFragmentedFiles() > 0) {
                 found.start(new CompactionJob(cluster, home, volume));
             }
+            if (!volume.getSpec().getErasureCode().isEmpty() && volume.getOwnerId() != 0) {
+                found.keep(new CodingJob(cluster, home, volume));
+            }
         });
+        if (HealingJob.isNeeded(snapshot)) {
+            found.start(new HealingJob(cluster));
+        }
         if (MoveJob.obstacle(cluster, snapshot).isPresent()) {
             return;
         }

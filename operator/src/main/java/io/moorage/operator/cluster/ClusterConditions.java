@@ -16,6 +16,7 @@ import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -65,6 +66,8 @@ final class ClusterConditions {
         List<GroupId> leaderless = groups.stream()
                 .map(DesiredGroup::id)
                 .filter(group -> !round.snapshot.hasLeader(group))
+                .filter(group -> ErasureCode.of(group).isEmpty()
+                        || round.snapshot.group(group).isPresent())
                 // An encrypted group depends on its key. Its Volume reports that.
                 .filter(group -> round.snapshot
                         .group(group)

@@ -20,6 +20,7 @@ import io.moorage.operator.common.GroupIds;
 import io.moorage.operator.common.Names;
 import io.moorage.operator.common.OneProcess;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -143,8 +144,11 @@ final class ClusterRound {
     private Set<GroupId> groups() {
         Set<GroupId> groups = new LinkedHashSet<>();
         // The group of a single volume counts only when it exists. It is never created if the volume asks for too many
-        // replicas.
-        plan.desired().stream().filter(group -> !group.dedicated()).forEach(group -> groups.add(group.id()));
+        // replicas. Nor is a striped group while nodes await their upgrade.
+        plan.desired().stream()
+                .filter(group ->
+                        !group.dedicated() && ErasureCode.of(group.id()).isEmpty())
+                .forEach(group -> groups.add(group.id()));
         snapshot.groups().stream()
                 .filter(group -> group.replicas().values().stream().anyMatch(replica -> replica.getMembersCount() > 0))
                 .forEach(group -> groups.add(group.id()));

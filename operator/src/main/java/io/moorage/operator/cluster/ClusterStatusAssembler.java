@@ -30,6 +30,7 @@ import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.GroupMembers;
 import io.moorage.operator.common.Names;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.time.Instant;
@@ -179,7 +180,10 @@ final class ClusterStatusAssembler {
             statuses.add(new NodeStatus(
                     name,
                     id,
-                    info.map(NodeInfo::getZone).filter(zone -> !zone.isEmpty()).orElse(null),
+                    info.map(NodeInfo::getZone)
+                            .or(() -> previous.map(NodeStatus::zone))
+                            .filter(zone -> !zone.isEmpty())
+                            .orElse(null),
                     machine(name),
                     state(name, report, draining),
                     info.map(NodeInfo::getVersion).orElse(null),
@@ -317,6 +321,7 @@ final class ClusterStatusAssembler {
                 group.leaderId().map(Members::nameOf).orElse(null),
                 description.getSystem() ? Boolean.TRUE : null,
                 group.keys().exist() || isDedicated(group.id(), plan) ? Boolean.TRUE : null,
+                group.code().map(ErasureCode::toString).orElse(null),
                 (int) description.getVolumes(),
                 rounded(description.getStoredBytes()),
                 groupTasks.running(group.id()).orElse(null),

@@ -7,6 +7,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.operator.common.Names;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.util.HashSet;
@@ -57,6 +58,17 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
                 .mapToInt(group -> replicas(cluster, group))
                 .max()
                 .orElse(0);
+        Optional<ErasureCode> tooWide = snapshot.ledGroups().stream()
+                .flatMap(group -> group.code().stream())
+                .filter(code -> code.width() > target)
+                .findFirst();
+        if (tooWide.isPresent()) {
+            return Optional.of(
+                    "spec.nodes is " + target + ", but data with the erasure code " + tooWide.get() + " needs "
+                            + tooWide.get().width()
+                            + " storage nodes; they stay until its Volumes, also deleted ones, have a narrower"
+                            + " spec.erasureCoding and their data has moved");
+        }
         if (mostMembers > target) {
             return Optional.of("spec.nodes is " + target + ", but groups have " + mostMembers
                     + " replicas, each on another storage node; set spec.nodes to at least " + mostMembers);

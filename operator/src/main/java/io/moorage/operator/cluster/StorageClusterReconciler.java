@@ -243,6 +243,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 paused);
         status = StorageClusterStatusBuilder.builder(status)
                 .coldStores(coldTier.status(cluster, mover.coldSurvey(cluster)))
+                .healing(mover.healing(cluster).orElse(null))
                 .moverAddress(moverAddress)
                 .build();
         if (!paused) {

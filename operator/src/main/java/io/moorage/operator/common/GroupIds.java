@@ -5,6 +5,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.Isolation;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
@@ -36,6 +37,16 @@ public final class GroupIds {
     public static GroupId ofPool(HasMetadata cluster, int replicas, int ordinal) {
         return named("group/" + cluster.getMetadata().getNamespace() + "/"
                 + cluster.getMetadata().getName() + "/" + replicas + "/" + ordinal);
+    }
+
+    /**
+     * A new striped group. The cluster's status lists the existing ones, so their ids need not be derived again.
+     *
+     * @param epoch changes when a code is turned off and on, so that the id of a removed group is not used again
+     */
+    public static GroupId ofStripe(HasMetadata cluster, ErasureCode code, long epoch, int ordinal) {
+        return code.groupId(named("stripe/" + cluster.getMetadata().getUid() + "/" + code + "/" + epoch + "/" + ordinal)
+                .uuid());
     }
 
     /** Whether a group is one of those that the cluster's volumes share. */

@@ -159,9 +159,18 @@ public final class MoverSupervision {
 
     /** Returns status.rebalancing; empty if no data is moving between groups. */
     public Optional<RebalancingStatus> rebalancing(StorageCluster cluster) {
+        return progress(cluster, MOVING_KINDS);
+    }
+
+    /** Returns status.healing; empty if no storage node is fetching missing data. */
+    public Optional<RebalancingStatus> healing(StorageCluster cluster) {
+        return progress(cluster, Set.of("healing"));
+    }
+
+    private Optional<RebalancingStatus> progress(StorageCluster cluster, Set<String> kinds) {
         return Stream.ofNullable(state(cluster).answer)
                 .flatMap(answer -> answer.jobs.getJobsList().stream()
-                        .filter(job -> MOVING_KINDS.contains(job.getKind())
+                        .filter(job -> kinds.contains(job.getKind())
                                 && MOVING_STATES.contains(job.getState())
                                 && job.hasLeftBytes())
                         .map(job -> new RebalancingStatus(

@@ -6,6 +6,7 @@ import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.ExpiryRules;
+import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.GroupIds;
 import io.moorage.operator.tiering.TierPolicies;
 import io.moorage.protocol.GroupId;
@@ -28,7 +29,10 @@ public final class UpkeepWishes {
     public static Upkeep.Builder of(
             StorageCluster cluster, List<Volume> volumes, ClusterSnapshot snapshot, Instant now) {
         GroupIds ids = GroupIds.recovered(cluster, snapshot.successors());
-        Upkeep.Builder upkeep = Upkeep.newBuilder().setPaused(CustomResources.isPaused(cluster));
+        Upkeep.Builder upkeep = Upkeep.newBuilder()
+                .setPaused(CustomResources.isPaused(cluster))
+                .setCodeAfterMs(GoDuration.parse(cluster.getSpec().rebalancing().codeAfter())
+                        .toMillis());
         volumes.stream()
                 .map(volume -> wish(cluster, volume, ids, now))
                 .sorted(Comparator.comparing(VolumeWish::getName))

@@ -36,7 +36,7 @@ final class SharedGroupSelector {
         List<GroupVolumes> candidates = new ArrayList<>();
         int withFactor = 0;
         for (GroupStatus group : groups) {
-            if (Boolean.TRUE.equals(group.dedicated()) || group.replicas() == null) {
+            if (Boolean.TRUE.equals(group.dedicated()) || group.erasureCode() != null || group.replicas() == null) {
                 continue;
             }
             factors.add(group.replicas());
@@ -89,7 +89,9 @@ final class SharedGroupSelector {
         }
         Map<Integer, Integer> pools = new TreeMap<>(Map.of(replicas, 1));
         cluster.getStatus().groups().stream()
-                .filter(group -> !Boolean.TRUE.equals(group.dedicated()) && group.replicas() != null)
+                .filter(group -> !Boolean.TRUE.equals(group.dedicated())
+                        && group.erasureCode() == null
+                        && group.replicas() != null)
                 .forEach(group -> pools.merge(group.replicas(), 1, Integer::sum));
         return "set " + field + " to "
                 + pools.entrySet().stream()

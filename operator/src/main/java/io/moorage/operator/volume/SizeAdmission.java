@@ -49,7 +49,7 @@ final class SizeAdmission {
                 cluster,
                 PromisedSpace.totalBytes(others, this::grantedBytes),
                 sizeBytes,
-                volume.getSpec().replicas(),
+                PromisedSpace.diskFactor(volume),
                 ByteSize::formatQuantity);
         if (refusal.isEmpty()) {
             grantedBytesByUid.put(uid, sizeBytes);

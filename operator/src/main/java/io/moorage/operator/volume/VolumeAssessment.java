@@ -139,6 +139,7 @@ record VolumeAssessment(
     private static Optional<Explanation> degraded(
             Volume resource, StorageCluster cluster, GroupVolumes group, io.moorage.protocol.v1.Volume volume) {
         List<Explanation> all = new ArrayList<>();
+        VolumeCoding.refusal(resource, cluster).ifPresent(all::add);
         VolumeEncryption.problem(resource, cluster, group, volume).ifPresent(all::add);
         group.cluster().problemOfData(volume).ifPresent(problem -> all.add(new Explanation("DataNotReady", problem)));
         int desired = desiredMembers(cluster, group);
@@ -171,11 +172,11 @@ record VolumeAssessment(
                     "spec.replicas is " + replicas + ", but StorageCluster " + clusterName + " has " + nodes
                             + (nodes == 1 ? " node" : " nodes") + "; raise its spec.nodes, or lower spec.replicas"));
         }
-        long bytes = MisplacedExtents.bytes(home.cluster(), home.group(), volume);
+        long bytes = MisplacedExtents.copiedBytes(home.cluster(), home.group(), volume);
         if (bytes == 0) {
             return volume.getLenderGroupsList().stream()
                     .flatMap(id -> home.cluster().group(home.cluster().current(GroupId.of(id))).stream())
-                    .filter(group -> group.replicationFactor() < replicas)
+                    .filter(group -> group.code().isEmpty() && group.replicationFactor() < replicas)
                     .findFirst()
                     .map(group -> new Explanation(
                             "ReplicasChanging",

@@ -532,6 +532,7 @@ final class VolumeLifecycle {
                         .name()
                         .substring("VERSIONING_STATE_".length())
                         .toLowerCase(Locale.ROOT)
+                + (spec.getErasureCode().isEmpty() ? "" : ", erasure code " + spec.getErasureCode())
                 + (spec.getMountable() ? ", mountable" : "")
                 + (spec.getHistoryWindowMs() == 0
                         ? ""
@@ -578,6 +579,7 @@ final class VolumeLifecycle {
         if (volume.getSpec().replicas() <= cluster.getSpec().nodes()) {
             spec.setReplicas(volume.getSpec().replicas());
         }
+        spec.setErasureCode(VolumeCoding.code(volume, cluster, current.getErasureCode()));
         setForm(spec, volume);
         ChangeFeed changes = volume.getSpec().changes();
         return SavedSettings.save(

@@ -275,13 +275,14 @@ final class VolumeLocator {
     /** A group whose volumes are unknown, because it or all of its nodes do not answer. */
     private Optional<String> groupWithUnknownVolumes() {
         Optional<String> silent = catalog.groups().stream()
-                .filter(group -> !group.volumesKnown() && mayHold(group))
+                .filter(group -> !group.volumesKnown() && group.group().code().isEmpty() && mayHold(group))
                 .map(group -> group.id().toString())
                 .findFirst();
         if (silent.isPresent() || catalog.snapshot().isComplete() || cluster.getStatus() == null) {
             return silent;
         }
         return cluster.getStatus().groups().stream()
+                .filter(group -> group.erasureCode() == null)
                 .map(GroupStatus::id)
                 .filter(id -> catalog.group(GroupId.parse(id)).isEmpty())
                 .findFirst();

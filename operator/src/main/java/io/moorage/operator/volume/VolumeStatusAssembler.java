@@ -1,6 +1,7 @@
 package io.moorage.operator.volume;
 
 import io.fabric8.kubernetes.api.model.Condition;
+import io.moorage.crds.ErasureCodingStatusBuilder;
 import io.moorage.crds.GroupMemberBuilder;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
@@ -65,6 +66,10 @@ final class VolumeStatusAssembler {
                     && !status.group().equals(previous.group())) {
                 status.formerGroup(previous.group());
             }
+            status.erasureCoding(VolumeCoding.status(
+                            assessment.group().orElseThrow(),
+                            assessment.volume().get())
+                    .orElse(null));
             status.outdatedExtents(outdated == 0 ? null : outdated);
             status.volumeId(assessment.volume().get().getId())
                     .entries(usage.getEntries())
@@ -143,6 +148,7 @@ final class VolumeStatusAssembler {
                 || !Objects.equals(previous.logicalBytes(), now.logicalBytes())
                 || !Objects.equals(previous.coldBytes(), now.coldBytes())
                 || !Objects.equals(previous.outdatedExtents(), now.outdatedExtents())
+                || !Objects.equals(previous.erasureCoding(), now.erasureCoding())
                 || !Objects.equals(previous.usedBytes(), now.usedBytes())) {
             return true;
         }
@@ -169,6 +175,13 @@ final class VolumeStatusAssembler {
                 .usedBytes(null)
                 .used(null)
                 .outdatedExtents(null)
+                .erasureCoding(
+                        status.erasureCoding() == null
+                                ? null
+                                : ErasureCodingStatusBuilder.builder(status.erasureCoding())
+                                        .codedBytes(null)
+                                        .savedBytes(null)
+                                        .build())
                 .replicas(status.replicas().stream()
                         .map(replica -> GroupMemberBuilder.builder(replica)
                                 .lag(null)

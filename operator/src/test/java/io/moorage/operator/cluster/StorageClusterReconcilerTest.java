@@ -419,8 +419,7 @@ class StorageClusterReconcilerTest {
             });
             // Audits without any grace free nothing that the volume needs.
             ClusterSnapshot cluster = new ClusterSnapshot(nodes.client().admin().describe(PATIENCE));
-            ExtentAudit audit =
-                    new ExtentAudit(nodes.client().extents(), nodes.client().calls(), Duration.ZERO, true);
+            ExtentAudit audit = new ExtentAudit(nodes.client(), Duration.ZERO, true);
             audit.audit(cluster, former.group());
             assertThat(audit.audit(cluster, GroupId.parse(status.group())))
                     .extracting(ExtentAudit.Findings::extents, ExtentAudit.Findings::lost)

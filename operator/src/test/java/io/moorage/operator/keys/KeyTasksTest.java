@@ -32,7 +32,7 @@ import io.moorage.mover.assignment.StoreLocations;
 import io.moorage.mover.jobs.Job;
 import io.moorage.mover.relocation.FormRewrite;
 import io.moorage.mover.relocation.Relocation;
-import io.moorage.mover.upkeep.ErasureJob;
+import io.moorage.mover.upkeep.ColdPurgeJob;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.GroupIds;
 import io.moorage.operator.testing.TestKubernetes;
@@ -245,7 +245,7 @@ class KeyTasksTest {
                         .addAllNodes(nodes.client().admin().addresses()))
                 .setUpkeep(Upkeep.getDefaultInstance())
                 .build());
-        Job job = new ErasureJob(
+        Job job = new ColdPurgeJob(
                 assigned,
                 JobSpec.newBuilder()
                         .setErasure(ErasureWork.newBuilder().addAllOwners(owners))

@@ -61,6 +61,8 @@ public final class BulkChannel extends Channel implements AutoCloseable {
 
     private static final int MAX_THREADS = 8;
 
+    private static final long SLOW_FOR_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     /** For all bulk connections of the process. A thread starts with its first connection. */
     private static final Supplier<EventLoopGroup> EVENT_LOOPS = Suppliers.memoize(() -> new MultiThreadIoEventLoopGroup(
             Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors()),
@@ -72,6 +74,7 @@ public final class BulkChannel extends Channel implements AutoCloseable {
     private final Duration heartbeatPeriod;
 
     private volatile @Nullable BulkClientConnection connection;
+    private volatile long slowUntilNanos = System.nanoTime();
 
     /** The latest attempt; its channel is open while it connects or is connected. */
     @GuardedBy("this")
@@ -106,6 +109,16 @@ public final class BulkChannel extends Channel implements AutoCloseable {
     /** Whether a call need not wait for a connection. Begins to connect otherwise. */
     public boolean isConnected() {
         return hasBulkConnection() || grpc.getState(true) == ConnectivityState.READY;
+    }
+
+    /** Notes that the node has kept a reader waiting. */
+    public void noteSlow() {
+        slowUntilNanos = System.nanoTime() + SLOW_FOR_NANOS;
+    }
+
+    /** Whether {@link #noteSlow} was called within 5 s. */
+    public boolean wasSlowLately() {
+        return System.nanoTime() - slowUntilNanos < 0;
     }
 
     /** See {@link NodeConnections#reconnect}. */

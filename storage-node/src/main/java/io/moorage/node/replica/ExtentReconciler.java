@@ -5,14 +5,25 @@ import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentReader;
 import io.moorage.node.extent.ExtentStore;
-import io.moorage.node.replica.PeerDownloads.Outcome;
+import io.moorage.node.replica.ExtentDownload.Outcome;
+import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.node.store.StoreView;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.stripe.ErasureCode;
+import io.moorage.protocol.stripe.MemberShards;
+import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.Member;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -27,9 +38,12 @@ import org.slf4j.LoggerFactory;
  * ({@link ExtentReaper}). Both lists follow the log entries as they are applied, are bounded, and are lost in a crash: an audit,
  * which compares all extents with the state, rebuilds them at every start and from time to time.
  *
+ * <p>In a striped group the replica stores one shard of each extent, see {@link Share}. {@link MissingExtents} then has the keys of extents,
+ * and the extent store and the reaper have those of shards.
+ *
  * <p>Thread-safe once it is open.
  */
-final class ExtentReconciler {
+final class ExtentReconciler implements DownloadPool.Queue {
     private static final Logger LOG = LoggerFactory.getLogger(ExtentReconciler.class);
     /**
      * Time for an extent to arrive from its writer after the entry that refers to it. A writer commits the entry when a majority has
@@ -40,37 +54,45 @@ final class ExtentReconciler {
     private final UUID group;
     private final Path releasedFile;
     private final ReplicaResources resources;
-    private final PeerDownloads peers;
+    private final Supplier<List<Member>> members;
+    private final Supplier<GroupStore> store;
     private final Supplier<Replica.Reading> readNow;
     private final BooleanSupplier isWorking;
     private final MissingExtents missing = new MissingExtents();
     private final ExtentReaper reaper;
     private final AtomicLong repaired = new AtomicLong();
     private ExtentStore extents;
-    private volatile boolean audited;
+    private volatile Share share;
+
+    /** The share for which the last audit has looked; null if none was completed since the state was opened. */
+    private volatile Share audited;
 
     /**
      * @param directory of the replica
+     * @param members the group's other members
      * @param isWorking false when the replica is closed or has failed: background work then ends
      */
     ExtentReconciler(
             UUID group,
             Path directory,
             ReplicaResources resources,
-            PeerDownloads peers,
+            Supplier<List<Member>> members,
+            Supplier<GroupStore> store,
             Supplier<Replica.Reading> readNow,
             BooleanSupplier isWorking) {
         this.group = group;
         this.releasedFile = directory.resolve("released-extents");
         this.resources = resources;
-        this.peers = peers;
+        this.members = members;
+        this.store = store;
         this.readNow = readNow;
         this.isWorking = isWorking;
         this.reaper = new ExtentReaper(resources.extentOptions(), resources.clock(), System::nanoTime);
     }
 
-    void open(ExtentStore store) {
-        extents = store;
+    void open(ExtentStore opened) {
+        extents = opened;
+        share = presentShare();
         reaper.load(releasedFile, this::storedLength);
         resources.maintenance().execute(this::audit);
     }
@@ -81,13 +103,34 @@ final class ExtentReconciler {
     }
 
     void stateReplaced() {
-        audited = false;
+        Share next = presentShare();
+        audited = null;
+        if (!next.equals(share)) {
+            missing.clear();
+        }
+        // Another object also if it is equal, so that an audit of the former state does not count.
+        share = next;
         resources.maintenance().execute(this::audit);
     }
 
-    /** Whether an audit was completed since the state was opened. */
+    private Share presentShare() {
+        return Share.of(group, resources.nodeId(), store.get().redundancy());
+    }
+
+    /** Whether an audit was completed since the state was opened, and since the replica has its slot. */
     boolean isAudited() {
-        return audited;
+        return audited == share;
+    }
+
+    /** Returns the slot whose shards {@link #missing} counts; empty if the replica has none, or has not looked for its shards yet. */
+    OptionalInt slot() {
+        Share present = share;
+        return audited == present && present.slot() >= 0 ? OptionalInt.of(present.slot()) : OptionalInt.empty();
+    }
+
+    long missingBytes() {
+        ErasureCode code = share.code();
+        return missing.overdueBytes() / (code == null ? 1 : code.data());
     }
 
     /** Number of extents that have to be downloaded. */
@@ -99,8 +142,22 @@ final class ExtentReconciler {
         return missing.of(volume);
     }
 
-    boolean isMissing(ExtentKey key) throws IOException {
-        return missing.contains(key) || !extents.contains(key);
+    /** @param minAgeMs a younger copy does not count */
+    boolean isMissing(ExtentKey key, long minAgeMs) throws IOException {
+        Share present = share;
+        if (present.isNothing() || missing.contains(key)) {
+            return true;
+        }
+        Optional<ExtentLocation> stored = extents.find(present.keyOf(key));
+        if (stored.isEmpty()) {
+            return present.code() == null
+                    || find(key).filter(extent -> present.bytesOf(extent) == 0).isEmpty();
+        }
+        return minAgeMs > 0 && resources.clock().millis() - stored.get().createdMs() < minAgeMs;
+    }
+
+    private boolean lacks(Share present, ExtentRef extent) throws IOException {
+        return present.bytesOf(extent) > 0 && !extents.contains(present.keyOf(MissingExtents.key(extent)));
     }
 
     /** Number of extents repaired since the start. */
@@ -119,23 +176,29 @@ final class ExtentReconciler {
 
     /** @param committedMs timestamp of the log entry, by its leader's clock */
     void applied(ApplyOutcome outcome, long committedMs) throws IOException {
+        if (share.code() != null && !presentShare().equals(share)) {
+            stateReplaced();
+        }
         for (ExtentRef extent : outcome.referenced()) {
-            ExtentKey key = MissingExtents.key(extent);
-            reaper.referenced(key);
-            if (!extents.contains(key)) {
+            reaper.referenced(share.keyOf(MissingExtents.key(extent)));
+            if (lacks(share, extent)) {
                 missing.add(extent, arrivalNanos(committedMs));
             }
         }
         for (ExtentCopy copy : outcome.copies()) {
-            ExtentKey key = MissingExtents.key(copy.extent());
-            reaper.referenced(key);
-            if (!extents.contains(key)) {
+            reaper.referenced(share.keyOf(MissingExtents.key(copy.extent())));
+            if (lacks(share, copy.extent())) {
                 missing.add(copy);
             }
         }
+        if (!outcome.copies().isEmpty()) {
+            repair();
+        }
         for (ExtentRef extent : outcome.released()) {
             missing.remove(extent);
-            reaper.released(MissingExtents.key(extent), extent.storedLength());
+            if (share.bytesOf(extent) > 0) {
+                reaper.released(share.keyOf(MissingExtents.key(extent)), share.bytesOf(extent));
+            }
         }
         for (long volume : outcome.droppedVolumes()) {
             missing.removeVolume(volume);
@@ -169,50 +232,82 @@ final class ExtentReconciler {
         }
     }
 
+    /** The download looks up the whole extent. A scrub calls this with an open view, and a second one could deadlock. */
     private void scheduleRepair(ExtentKey key) throws IOException {
+        ExtentKey extent = share.extentOf(key);
         extents.find(key)
-                .ifPresent(at ->
-                        missing.add(new ExtentRef(key.volume(), key.high(), key.low(), at.length(), at.crc32c()), 0));
+                .ifPresent(at -> missing.add(
+                        new ExtentRef(extent.volume(), extent.high(), extent.low(), at.length(), at.crc32c()), 0));
     }
 
     void freeIfUnreferenced(ExtentKey key) throws IOException {
         try (Replica.Reading reading = readNow.get()) {
-            if (!reading.view().isReferenced(key.volume(), key.high(), key.low())) {
+            if (!isNeeded(reading.view(), key)) {
                 extents.free(key);
             }
         }
     }
 
+    /** A shard of another slot is needed until the replica has that of its own slot. */
+    private boolean isNeeded(StoreView view, ExtentKey stored) {
+        Share present = share;
+        ExtentKey extent = present.extentOf(stored);
+        try {
+            return view.isReferenced(extent.volume(), extent.high(), extent.low())
+                    && (present.keyOf(extent).equals(stored) || !extents.contains(present.keyOf(extent)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     /** Finds missing and unreferenced extents by comparing all extents with the state. */
     private void audit() {
+        Share present = share;
+        long stateMs = store.get().position().timeMs();
+        if (missing.hasOverflown()) {
+            audited = null;
+        }
+        missing.clearOverflow();
         try (Replica.Reading reading = readNow.get()) {
             reading.view().forEachExtent(extent -> {
                 try {
-                    if (!extents.contains(MissingExtents.key(extent))) {
+                    if (lacks(present, extent)) {
                         missing.add(extent, 0);
                     }
                 } catch (IOException e) {
-                    LOG.warn("group {}: audit cannot look up extent {}", group, extent, e);
+                    throw new UncheckedIOException(e);
                 }
                 return isWorking.getAsBoolean();
             });
             extents.forEach((key, location) -> {
-                if (!reading.view().isReferenced(key.volume(), key.high(), key.low())) {
+                if (!isNeeded(reading.view(), key) && canJudge(present, stateMs, location)) {
                     reaper.unreferenced(key, location);
                 }
                 return isWorking.getAsBoolean();
             });
-            audited = true;
+            audited = present;
+            repair();
         } catch (RuntimeException e) {
+            audited = null;
             if (isWorking.getAsBoolean()) {
                 LOG.warn("group {}: audit of extents failed and will be repeated: {}", group, e.toString());
             }
         }
     }
 
+    /**
+     * A new replica may have kept the shards of a former one, while its state is still empty or old. Such a state must not free them,
+     * so their grace runs by the group's time.
+     */
+    private boolean canJudge(Share present, long stateMs, ExtentLocation location) {
+        return present.code() == null
+                || stateMs - location.createdMs()
+                        > resources.extentOptions().orphanGrace().toMillis();
+    }
+
     /** See {@link Replica#maintain}. */
     void maintain(boolean fullAudit, boolean spaceIsScarce) throws IOException {
-        if (fullAudit || !audited || missing.size() == 0 && missing.takeOverflow()) {
+        if (fullAudit || !isAudited() || missing.needsAudit()) {
             audit();
         }
         for (ExtentKey key : reaper.takeDue(spaceIsScarce)) {
@@ -221,29 +316,64 @@ final class ExtentReconciler {
         extents.reclaim(spaceIsScarce);
     }
 
-    /** Downloads missing extents that are due. @param hasRoom whether the disk has room for another one */
-    void repair(BooleanSupplier hasRoom) throws InterruptedException, IOException {
-        while (isWorking.getAsBoolean() && hasRoom.getAsBoolean()) {
-            MissingExtents.Download download = missing.next().orElse(null);
-            if (download == null) {
-                return;
+    /** Starts to download the missing extents that are due. */
+    void repair() {
+        if (missing.size() > 0) {
+            resources.downloads().wake(this);
+        }
+    }
+
+    @Override
+    public Optional<Runnable> takeDue() {
+        Optional<MissingExtents.Download> due = isWorking.getAsBoolean() ? missing.next() : Optional.empty();
+        return due.map(download -> () -> {
+            try {
+                download(download);
+            } catch (IOException | RuntimeException e) {
+                if (isWorking.getAsBoolean()) {
+                    LOG.warn("group {}: a download failed and will be repeated: {}", group, e.toString());
+                }
+            } finally {
+                missing.attempted(download.extent());
             }
-            ExtentRef extent = download.extent();
-            if (!isReferenced(extent)
-                    || isGood(extent)
-                    || download.source() != null && peers.extent(extents, download.source()) == Outcome.COPIED) {
-                missing.remove(extent);
-                repaired.incrementAndGet();
-                continue;
-            }
-            Outcome outcome = peers.extent(extents, extent);
-            if (outcome == Outcome.COPIED) {
-                missing.remove(extent);
-                repaired.incrementAndGet();
-            } else if (outcome == Outcome.NOWHERE && mayBeAbandoned(extent)) {
-                missing.abandoned(extent);
+        });
+    }
+
+    private void download(MissingExtents.Download download) throws IOException {
+        Share present = share;
+        ExtentRef extent = find(MissingExtents.key(download.extent())).orElse(null);
+        Outcome outcome = extent == null || isGood(present, extent)
+                ? Outcome.COPIED
+                : fetch(new ExtentDownload(extents, resources.peers(), present, extent), download.source());
+        if (outcome == Outcome.COPIED && present == share) {
+            missing.remove(download.extent());
+            repaired.incrementAndGet();
+        } else if (outcome == Outcome.NOWHERE && mayBeAbandoned(extent)) {
+            missing.abandoned(extent);
+        }
+    }
+
+    /** @param source null: only members of this group may have the extent */
+    private Outcome fetch(ExtentDownload download, ExtentCopy source) throws IOException {
+        if (source != null && download.from(source) == Outcome.COPIED) {
+            return Outcome.COPIED;
+        }
+        List<Member> others = members.get();
+        List<String> addresses = others.stream().map(Member::getServiceAddress).toList();
+        if (download.share().code() != null) {
+            addresses = new ArrayList<>(MemberShards.addresses(store.get().redundancy(), others));
+            String holder = addresses.set(download.share().slot(), "");
+            if (!holder.isEmpty() && download.fromOwner(GroupId.bytes(group), holder)) {
+                return Outcome.COPIED;
             }
         }
+        ExtentRef extent = download.extent();
+        Extent id = Extent.newBuilder()
+                .setOwnerId(extent.volumeId())
+                .setIdHigh(extent.idHigh())
+                .setIdLow(extent.idLow())
+                .build();
+        return download.from(new ExtentCopy(extent, GroupId.bytes(group), id, addresses));
     }
 
     /**
@@ -257,15 +387,17 @@ final class ExtentReconciler {
         }
     }
 
-    private boolean isReferenced(ExtentRef extent) {
+    private Optional<ExtentRef> find(ExtentKey key) {
         try (Replica.Reading reading = readNow.get()) {
-            return reading.view().isReferenced(extent.volumeId(), extent.idHigh(), extent.idLow());
+            return reading.view().storedExtent(key.volume(), key.high(), key.low());
         }
     }
 
-    private boolean isGood(ExtentRef extent) {
+    private boolean isGood(Share present, ExtentRef extent) {
         try {
-            extents.read(MissingExtents.key(extent), 0, extent.storedLength(), (bytes, crc) -> {});
+            if (present.bytesOf(extent) > 0) {
+                extents.read(present.keyOf(MissingExtents.key(extent)), 0, present.bytesOf(extent), (bytes, crc) -> {});
+            }
             return true;
         } catch (IOException e) {
             return false;

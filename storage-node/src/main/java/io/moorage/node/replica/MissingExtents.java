@@ -3,10 +3,13 @@ package io.moorage.node.replica;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Queue of extents to download: the state refers to them, and this replica has no good copy. Failed downloads are retried with a
@@ -26,11 +29,18 @@ final class MissingExtents {
             ExtentRef extent, ExtentCopy source, boolean expected, boolean abandoned, long dueNanos, int attempts) {}
 
     private final Map<ExtentKey, Download> downloads = new LinkedHashMap<>();
+
+    /** Extents that are being downloaded. */
+    private final Set<ExtentKey> running = new HashSet<>();
+
     private boolean overflown;
+
+    /** Length of the extents that did not fit since the last audit began. */
+    private long overflownBytes;
 
     /** @param delayNanos time that the writer still has to deliver the extent */
     synchronized void add(ExtentRef extent, long delayNanos) {
-        if (hasRoom()) {
+        if (hasRoom(extent)) {
             downloads.putIfAbsent(
                     key(extent), new Download(extent, null, delayNanos > 0, false, System.nanoTime() + delayNanos, 0));
         }
@@ -38,7 +48,7 @@ final class MissingExtents {
 
     /** Adds an extent that moves here from another group. No entry relies on this copy yet. */
     synchronized void add(ExtentCopy copy) {
-        if (hasRoom()) {
+        if (hasRoom(copy.extent())) {
             downloads.put(key(copy.extent()), new Download(copy.extent(), copy, true, false, System.nanoTime(), 0));
         }
     }
@@ -50,11 +60,13 @@ final class MissingExtents {
                 (key, old) -> new Download(old.extent, old.source, false, true, old.dueNanos, old.attempts));
     }
 
-    private boolean hasRoom() {
-        if (downloads.size() >= MAX_EXTENTS) {
-            overflown = true;
+    private boolean hasRoom(ExtentRef extent) {
+        if (downloads.size() < MAX_EXTENTS || downloads.containsKey(key(extent))) {
+            return true;
         }
-        return downloads.size() < MAX_EXTENTS;
+        overflown = true;
+        overflownBytes += extent.storedLength();
+        return false;
     }
 
     synchronized void remove(ExtentRef extent) {
@@ -81,29 +93,61 @@ final class MissingExtents {
         return downloads.size();
     }
 
-    /** Number of extents without those that their writers are still delivering or have abandoned, or that move here. */
+    /**
+     * Number of extents without those that their writers are still delivering or have abandoned, or that move here. At least 1 while some
+     * did not fit.
+     */
     synchronized int overdue() {
+        return Math.max(overflown ? 1 : 0, (int) overdueDownloads().count());
+    }
+
+    /** Length of the {@link #overdue} extents. */
+    synchronized long overdueBytes() {
+        return overflownBytes
+                + overdueDownloads()
+                        .mapToLong(download -> download.extent.storedLength())
+                        .sum();
+    }
+
+    private Stream<Download> overdueDownloads() {
         long now = System.nanoTime();
-        return (int) downloads.values().stream()
+        return downloads.values().stream()
                 .filter(download -> download.source == null
                         && !download.abandoned
-                        && (!download.expected || now - download.dueNanos > LATE_NANOS))
-                .count();
+                        && (!download.expected || now - download.dueNanos > LATE_NANOS));
     }
 
-    /** Whether extents did not fit since the last call. */
-    synchronized boolean takeOverflow() {
-        boolean was = overflown;
+    synchronized boolean hasOverflown() {
+        return overflown;
+    }
+
+    /** Whether an audit should look for extents that did not fit, because half of the room is free again. */
+    synchronized boolean needsAudit() {
+        return overflown && downloads.size() <= MAX_EXTENTS / 2;
+    }
+
+    /** Forgets that extents did not fit, before an audit adds all again. */
+    synchronized void clearOverflow() {
         overflown = false;
-        return was;
+        overflownBytes = 0;
     }
 
-    /** Returns an extent that is due, and schedules its next attempt. */
+    /** Forgets all extents, because the replica needs other shards now. */
+    synchronized void clear() {
+        downloads.clear();
+    }
+
+    /** Ends the attempt that {@link #next} has begun. */
+    synchronized void attempted(ExtentRef extent) {
+        running.remove(key(extent));
+    }
+
+    /** Returns an extent that is due and not being downloaded, and schedules its next attempt. */
     synchronized Optional<Download> next() {
         long now = System.nanoTime();
         for (Map.Entry<ExtentKey, Download> entry : downloads.entrySet()) {
             Download download = entry.getValue();
-            if (download.dueNanos - now <= 0) {
+            if (download.dueNanos - now <= 0 && running.add(entry.getKey())) {
                 long backoffNanos = Math.min(60_000_000_000L, 1_000_000_000L << Math.min(download.attempts, 6));
                 downloads.remove(entry.getKey());
                 downloads.put(

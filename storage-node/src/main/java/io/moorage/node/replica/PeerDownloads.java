@@ -1,32 +1,19 @@
 package io.moorage.node.replica;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Metadata;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.moorage.node.disk.DurableFiles;
-import io.moorage.node.extent.ExtentKey;
-import io.moorage.node.extent.ExtentStore;
-import io.moorage.node.extent.ExtentWriter;
-import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore;
-import io.moorage.node.store.GroupStore.ExtentCopy;
-import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.CheckpointChunk;
 import io.moorage.protocol.v1.CheckpointFile;
 import io.moorage.protocol.v1.CloseCheckpointRequest;
-import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.protocol.v1.ErrorDetail;
-import io.moorage.protocol.v1.Extent;
-import io.moorage.protocol.v1.ExtentServiceGrpc;
+import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.OpenCheckpointRequest;
 import io.moorage.protocol.v1.OpenCheckpointResponse;
 import io.moorage.protocol.v1.ReadCheckpointFileRequest;
-import io.moorage.protocol.v1.ReadExtentsRequest;
-import io.moorage.protocol.v1.ReadExtentsResponse;
 import io.moorage.protocol.v1.ReplicaServiceGrpc;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -39,25 +26,24 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Copies the state and the extents of a group from its other members, and verifies checksums on the way. Thread-safe. */
+/** Copies the state of a group from its other members, and verifies checksums on the way. Thread-safe. */
 final class PeerDownloads {
     private static final Logger LOG = LoggerFactory.getLogger(PeerDownloads.class);
     private static final int ATTEMPTS_PER_FILE = 5;
 
     private final UUID group;
     private final ByteString groupId;
-    private final Supplier<List<String>> members;
+    private final Supplier<List<Member>> members;
     private final PeerClient client;
 
-    /** @param members addresses of the group's other members, the leader first if it is known */
-    PeerDownloads(UUID group, Supplier<List<String>> members, PeerClient client) {
+    /** @param members the group's other members, the leader first if it is known */
+    PeerDownloads(UUID group, Supplier<List<Member>> members, PeerClient client) {
         this.group = group;
         this.groupId = GroupId.bytes(group);
         this.members = members;
@@ -78,7 +64,7 @@ final class PeerDownloads {
         if (!leader.isEmpty()) {
             addresses.add(leader);
         }
-        addresses.addAll(members.get());
+        members.get().forEach(member -> addresses.add(member.getServiceAddress()));
         for (String address : addresses) {
             try {
                 return stateFrom(address, directory, minIndex);
@@ -178,77 +164,5 @@ final class PeerDownloads {
                 out.write(data, out.size());
             }
         }
-    }
-
-    /** The result of copying an extent. */
-    enum Outcome {
-        COPIED,
-        /** Every node answered that it does not have the extent. */
-        NOWHERE,
-        /** A node did not answer, or its copy is corrupt. */
-        FAILED
-    }
-
-    /** Copies an extent from another member, replacing a corrupt copy. */
-    Outcome extent(ExtentStore extents, ExtentRef extent) throws InterruptedException {
-        Extent id = Extent.newBuilder()
-                .setOwnerId(extent.volumeId())
-                .setIdHigh(extent.idHigh())
-                .setIdLow(extent.idLow())
-                .build();
-        return extent(extents, new ExtentCopy(extent, groupId, id, members.get()));
-    }
-
-    /** Copies an extent from one of the nodes that have it. */
-    Outcome extent(ExtentStore extents, ExtentCopy copy) throws InterruptedException {
-        boolean isNowhere = !copy.addresses().isEmpty();
-        for (String address : copy.addresses()) {
-            try {
-                extentFrom(address, extents, copy);
-                return Outcome.COPIED;
-            } catch (StatusRuntimeException | IOException | ExecutionException e) {
-                LOG.debug("group {}: cannot copy extent {} from {}: {}", group, copy.extent(), address, e.toString());
-                isNowhere &= isMissing(e);
-            }
-        }
-        return isNowhere ? Outcome.NOWHERE : Outcome.FAILED;
-    }
-
-    private static boolean isMissing(Exception failure) {
-        Metadata trailers = Status.trailersFromThrowable(failure);
-        ErrorDetail detail = trailers == null ? null : trailers.get(CallException.DETAIL);
-        return detail != null && detail.getCode() == ErrorCode.ERROR_CODE_EXTENT_MISSING;
-    }
-
-    private void extentFrom(String address, ExtentStore extents, ExtentCopy copy)
-            throws IOException, ExecutionException, InterruptedException {
-        ExtentRef extent = copy.extent();
-        ReadExtentsRequest request = ReadExtentsRequest.newBuilder()
-                .setGroupId(copy.group())
-                .setVolumeId(copy.source().getOwnerId())
-                .addRanges(Extent.newBuilder()
-                        .setIdHigh(copy.source().getIdHigh())
-                        .setIdLow(copy.source().getIdLow())
-                        .setLength(extent.storedLength())
-                        .setStoredLength(extent.storedLength()))
-                .build();
-        Iterator<ReadExtentsResponse> parts = ExtentServiceGrpc.newBlockingStub(client.channel(address))
-                .withDeadlineAfter(60, TimeUnit.SECONDS)
-                .read(request);
-        ExtentKey key = new ExtentKey(extent.volumeId(), extent.idHigh(), extent.idLow());
-        ExtentWriter writer = extents.replace(key, extent.storedLength());
-        try {
-            while (parts.hasNext()) {
-                ReadExtentsResponse part = parts.next();
-                if (Crc32c.of(part.getData()) != part.getCrc32C()) {
-                    throw new IOException("a part has a wrong checksum");
-                }
-                writer.write(part.getData().asReadOnlyByteBuffer());
-            }
-        } catch (StatusRuntimeException | IOException e) {
-            writer.abort();
-            throw e;
-        }
-        writer.finish(extent.storedLength(), extent.crc32c()).get();
     }
 }

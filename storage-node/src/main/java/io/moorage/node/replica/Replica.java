@@ -13,6 +13,7 @@ import io.moorage.node.store.StoreView;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaKeys;
 import io.moorage.protocol.v1.ReplicaState;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -28,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.StampedLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,6 +52,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class Replica {
     private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+    /** Name of the directory with the extents, in that of the replica. */
+    public static final String EXTENTS = "extents";
+
     private static final Duration MAX_APPLY_PAUSE = Duration.ofMillis(50);
 
     private final UUID group;
@@ -72,15 +76,16 @@ public final class Replica {
     private volatile GroupStore store;
     private volatile ExtentStore extents;
 
-    /** @param members addresses of the group's other members, the leader first if it is known */
-    public Replica(UUID group, Path directory, ReplicaResources resources, Supplier<List<String>> members) {
+    /** @param members the group's other members, the leader first if it is known */
+    public Replica(UUID group, Path directory, ReplicaResources resources, Supplier<List<Member>> members) {
         this.group = group;
         this.directory = directory;
         this.resources = resources;
         this.stateDirectory = new StateDirectory(directory, resources);
         this.logCipher = new LogCipher(resources.keys(), group);
         this.peers = new PeerDownloads(group, members, resources.peers());
-        this.reconciler = new ExtentReconciler(group, directory, resources, peers, this::readNow, lifecycle::isWorking);
+        this.reconciler = new ExtentReconciler(
+                group, directory, resources, members, this::store, this::readNow, lifecycle::isWorking);
     }
 
     public UUID group() {
@@ -114,7 +119,7 @@ public final class Replica {
         Files.createDirectories(directory);
         store = stateDirectory.open();
         purgedIndex = stateDirectory.purgedIndex();
-        extents = resources.openExtents(directory.resolve("extents"));
+        extents = resources.openExtents(directory.resolve(EXTENTS));
         lifecycle.become(State.SERVING);
         reconciler.open(extents);
     }
@@ -136,6 +141,7 @@ public final class Replica {
     public ApplyOutcome apply(long term, long index, CommandBatch batch) throws IOException {
         ApplyOutcome outcome = store.apply(term, index, batch);
         rate.add(batch.getCommandsCount());
+        resources.downloads().noteRequests(batch.getCommandsCount());
         reconciler.applied(outcome, batch.getTimestampMs());
         if (outcome.divergence() != null) {
             throw new IOException("this replica's state differs from its leader's: " + outcome.divergence());
@@ -167,6 +173,7 @@ public final class Replica {
      */
     public Reading read(long minVersion, long deadlineNanos) {
         rate.add(1);
+        resources.downloads().noteRequests(1);
         waiters.await(minVersion, () -> store.position().version(), deadlineNanos);
         return readNow();
     }
@@ -333,7 +340,12 @@ public final class Replica {
 
     /** Whether this replica is known to have no good copy of an extent. */
     public boolean isMissing(ExtentKey key) throws IOException {
-        return reconciler.isMissing(key);
+        return isMissing(key, 0);
+    }
+
+    /** Like {@link #isMissing(ExtentKey)}, and also true if the copy is younger than this. */
+    public boolean isMissing(ExtentKey key, long minAgeMs) throws IOException {
+        return reconciler.isMissing(key, minAgeMs);
     }
 
     /** Frees the extent of an abandoned upload, unless an entry refers to it. */
@@ -358,9 +370,9 @@ public final class Replica {
         return reconciler.reclaimableBytes();
     }
 
-    /** Downloads missing extents that are due. @param hasRoom whether the disk has room for another one */
-    public void repair(BooleanSupplier hasRoom) throws InterruptedException, IOException {
-        reconciler.repair(hasRoom);
+    /** Starts to download the missing extents that are due. */
+    public void repair() {
+        reconciler.repair();
     }
 
     /** Records that the log cannot be written or the state not be flushed. The node then stops this replica. */
@@ -412,6 +424,16 @@ public final class Replica {
     /** Extents that have to be downloaded from other members. */
     public long missingExtents() {
         return reconciler.missing();
+    }
+
+    /** Bytes that the replica has to store for its {@link #missingExtents}. */
+    public long missingBytes() {
+        return reconciler.missingBytes();
+    }
+
+    /** In a striped group: the slot whose shards {@link #missingExtents} counts. */
+    public OptionalInt slot() {
+        return reconciler.slot();
     }
 
     /** Commands applied and reads served per second, as a moving average over minutes. */

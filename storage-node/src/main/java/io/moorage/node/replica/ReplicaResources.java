@@ -20,7 +20,8 @@ import java.util.concurrent.Executor;
  * @param syncer syncs extent files and flushes states
  * @param disk makes extent files durable
  * @param maintenance a single thread for audits and for freeing extents
- * @param transfers copies states and extents from other nodes
+ * @param transfers copies states from other nodes
+ * @param downloads copies extents from other nodes
  */
 public record ReplicaResources(
         RocksResources rocks,
@@ -34,7 +35,9 @@ public record ReplicaResources(
         Executor maintenance,
         Executor transfers,
         PeerClient peers,
-        NodeKeys keys) {
+        NodeKeys keys,
+        DownloadPool downloads,
+        String nodeId) {
 
     ExtentStore openExtents(Path directory) throws IOException {
         return ExtentStore.open(directory, extentOptions, clock, syncer, disk, rocks);

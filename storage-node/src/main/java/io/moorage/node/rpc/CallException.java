@@ -1,15 +1,14 @@
 package io.moorage.node.rpc;
 
 import io.grpc.Metadata;
-import io.grpc.protobuf.ProtoUtils;
+import io.moorage.protocol.ErrorDetails;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ErrorDetail;
 
 /** Ends a call with an {@link ErrorDetail} for the caller. */
 public final class CallException extends RuntimeException {
     /** gRPC trailer with the detail of a failed call. */
-    public static final Metadata.Key<ErrorDetail> DETAIL =
-            Metadata.Key.of("moorage-error-bin", ProtoUtils.metadataMarshaller(ErrorDetail.getDefaultInstance()));
+    public static final Metadata.Key<ErrorDetail> DETAIL = ErrorDetails.KEY;
 
     private static final long serialVersionUID = 1L;
 

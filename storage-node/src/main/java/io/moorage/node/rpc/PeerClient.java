@@ -8,10 +8,12 @@ import com.google.protobuf.ByteString;
 import io.grpc.ChannelCredentials;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import io.grpc.netty.NettyChannelBuilder;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.InProcess;
 import io.moorage.protocol.NodeConnections;
+import io.moorage.protocol.bulk.BulkChannel;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.CurrentTermRequest;
 import io.moorage.protocol.v1.CurrentTermResponse;
@@ -51,30 +53,43 @@ public final class PeerClient implements AutoCloseable {
 
     private final ChannelCredentials credentials;
     private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+    private final Map<String, BulkChannel> bulk = new ConcurrentHashMap<>();
+    private final TlsIdentity identity;
     private final Map<String, AtomicInteger> pendingTermRequests = new ConcurrentHashMap<>();
 
     /** @param identity certificate of this node; null without TLS */
     public PeerClient(TlsIdentity identity) {
+        this.identity = identity;
         this.credentials = TlsIdentity.credentialsForNodes(identity);
     }
 
     /** The channel to a peer, for services that this class has no method for. */
     public ManagedChannel channel(String address) {
-        return channels.computeIfAbsent(
+        return channels.computeIfAbsent(address, target -> builder(target).build());
+    }
+
+    /** The connection for extents, so that no call of {@link #channel} waits behind them. */
+    public BulkChannel bulk(String address) {
+        return bulk.computeIfAbsent(
                 address,
-                target -> InProcess.isAddress(target)
-                        ? InProcess.channel(target).build()
-                        : NettyChannelBuilder.forTarget(target, credentials)
-                                .idleTimeout(2, TimeUnit.MINUTES)
-                                .keepAliveTime(20, TimeUnit.SECONDS)
-                                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, NodeConnections.CONNECT_TIMEOUT_MS)
-                                .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-                                .build());
+                target -> new BulkChannel(
+                        builder(target).disableRetry().directExecutor().build(), identity));
+    }
+
+    private ManagedChannelBuilder<?> builder(String target) {
+        return InProcess.isAddress(target)
+                ? InProcess.channel(target)
+                : NettyChannelBuilder.forTarget(target, credentials)
+                        .idleTimeout(2, TimeUnit.MINUTES)
+                        .keepAliveTime(20, TimeUnit.SECONDS)
+                        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, NodeConnections.CONNECT_TIMEOUT_MS)
+                        .maxInboundMessageSize(MAX_MESSAGE_BYTES);
     }
 
     /** Reconnects to peers whose connection is down: strong reads need answers of a majority. To be called every second. */
     public void reconnect() {
         channels.values().forEach(NodeConnections::reconnect);
+        bulk.values().forEach(BulkChannel::reconnect);
     }
 
     /** Asks nodes in parallel for their status; leaves out those that do not answer within {@value #DESCRIBE_TIMEOUT_SECONDS} s. */
@@ -216,5 +231,6 @@ public final class PeerClient implements AutoCloseable {
     @Override
     public void close() {
         channels.values().forEach(ManagedChannel::shutdownNow);
+        bulk.values().forEach(BulkChannel::close);
     }
 }

@@ -48,6 +48,7 @@ public final class CallerRoles implements ServerInterceptor {
             allow(NodeServiceGrpc.getCreateGroupMethod(), ADMINISTRATORS),
             allow(NodeServiceGrpc.getRemoveGroupMethod(), ADMINISTRATORS),
             allow(NodeServiceGrpc.getReconfigureGroupMethod(), ADMINISTRATORS),
+            allow(NodeServiceGrpc.getSetGroupRedundancyMethod(), ADMINISTRATORS),
             allow(NodeServiceGrpc.getTransferLeadershipMethod(), CLIENTS),
             allow(NodeServiceGrpc.getTakeSnapshotMethod(), ADMINISTRATORS),
             allow(NodeServiceGrpc.getStartScrubMethod(), ADMINISTRATORS),

@@ -9,6 +9,7 @@ import io.moorage.node.disk.DiskSpace;
 import io.moorage.node.extent.ExtentException;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.raft.RaftHost;
+import io.moorage.node.replica.DownloadPool;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.service.GrpcCalls.PacedStream;
 import io.moorage.node.store.command.Refusal;
@@ -58,9 +59,12 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
     private final DiskSpace space;
     private final InstantSource clock;
     private final Executor executor;
+    private final DownloadPool downloads;
 
     /** @param executor runs reads, which block on the disk and on slow receivers */
-    public ExtentServiceImpl(RaftHost raft, DiskSpace space, InstantSource clock, Executor executor) {
+    public ExtentServiceImpl(
+            RaftHost raft, DiskSpace space, InstantSource clock, Executor executor, DownloadPool downloads) {
+        this.downloads = downloads;
         this.raft = raft;
         this.space = space;
         this.clock = clock;
@@ -79,6 +83,7 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
     }
 
     private StreamObserver<BulkMessage<WriteExtentRequest>> writeExtents(StreamObserver<WriteExtentResponse> observer) {
+        downloads.noteRequests(1);
         observer.onNext(
                 WriteExtentResponse.newBuilder().setOpenedAtMs(clock.millis()).build());
         return new ExtentWriteStream(raft, space, (ServerCallStreamObserver<WriteExtentResponse>) observer);
@@ -88,6 +93,9 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
         PacedStream<BulkMessage<ReadExtentsResponse>> stream =
                 new PacedStream<>((ServerCallStreamObserver<BulkMessage<ReadExtentsResponse>>) call);
         long deadline = GrpcCalls.deadline();
+        if (!request.getBackground()) {
+            downloads.noteRequests(1);
+        }
         executor.execute(() -> {
             try {
                 Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
@@ -190,7 +198,9 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
                                 Extent.newBuilder().setIdHigh(extent.idHigh()).setIdLow(extent.idLow())));
             }
             for (Extent extent : request.getExtentsList()) {
-                if (replica.isMissing(new ExtentKey(request.getVolumeId(), extent.getIdHigh(), extent.getIdLow()))) {
+                if (replica.isMissing(
+                        new ExtentKey(request.getVolumeId(), extent.getIdHigh(), extent.getIdLow()),
+                        request.getMinAgeMs())) {
                     missing.addExtents(extent);
                 }
             }
@@ -293,12 +303,12 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
 
         private boolean isMissing(Extent extent) {
             if (!extent.getGroupId().isEmpty()) {
-                return lost.contains(Extent.newBuilder()
-                        .setGroupId(extent.getGroupId())
-                        .setOwnerId(extent.getOwnerId())
-                        .setIdHigh(extent.getIdHigh())
-                        .setIdLow(extent.getIdLow())
-                        .build());
+                Extent.Builder place =
+                        Extent.newBuilder().setGroupId(extent.getGroupId()).setOwnerId(extent.getOwnerId());
+                return lost.contains(place.build())
+                        || lost.contains(place.setIdHigh(extent.getIdHigh())
+                                .setIdLow(extent.getIdLow())
+                                .build());
             }
             try {
                 long owner = extent.getOwnerId() == 0 ? volume : extent.getOwnerId();

@@ -7,7 +7,9 @@ import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentWriter;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.bulk.BulkMessage;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.FinishExtent;
 import io.moorage.protocol.v1.OpenExtent;
 import io.moorage.protocol.v1.WriteExtentRequest;
@@ -15,6 +17,7 @@ import io.moorage.protocol.v1.WriteExtentResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.UUID;
 
 /**
  * A client's stream of extents, written one after another and acknowledged as they become durable. The transport delivers the next message when
@@ -71,9 +74,13 @@ final class ExtentWriteStream implements StreamObserver<BulkMessage<WriteExtentR
         if (current != null) {
             throw Refusal.invalid("an extent was opened before the previous one was finished");
         }
+        UUID group = GrpcCalls.groupId(open.getGroupId());
+        if (ErasureCode.of(new GroupId(group)).isPresent()) {
+            throw Refusal.invalid("group " + group + " is striped and takes no uploads; use a group of copies");
+        }
         space.requireRoom();
         ExtentKey key = new ExtentKey(open.getVolumeId(), open.getIdHigh(), open.getIdLow());
-        current = raft.replica(GrpcCalls.groupId(open.getGroupId())).extents().create(key, open.getCapacity());
+        current = raft.replica(group).extents().create(key, open.getCapacity());
         synchronized (this) {
             promised = open.getCapacity();
             space.promise(promised);

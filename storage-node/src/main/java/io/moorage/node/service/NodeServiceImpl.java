@@ -8,10 +8,13 @@ import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.scrub.Scrubber;
+import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.stripe.ErasureCode;
+import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreateGroupRequest;
 import io.moorage.protocol.v1.CreateGroupResponse;
 import io.moorage.protocol.v1.DescribeRequest;
@@ -27,12 +30,16 @@ import io.moorage.protocol.v1.ReconfigureGroupRequest;
 import io.moorage.protocol.v1.ReconfigureGroupResponse;
 import io.moorage.protocol.v1.RecoverGroupRequest;
 import io.moorage.protocol.v1.RecoverGroupResponse;
+import io.moorage.protocol.v1.Redundancy;
 import io.moorage.protocol.v1.RemoveGroupRequest;
 import io.moorage.protocol.v1.RemoveGroupResponse;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
+import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.RewriteReplicaRequest;
 import io.moorage.protocol.v1.RewriteReplicaResponse;
+import io.moorage.protocol.v1.SetGroupRedundancyRequest;
+import io.moorage.protocol.v1.SetGroupRedundancyResponse;
 import io.moorage.protocol.v1.SetKeyNotesRequest;
 import io.moorage.protocol.v1.SetKeyNotesResponse;
 import io.moorage.protocol.v1.SetKeysRequest;
@@ -138,7 +145,18 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
     @Override
     public void createGroup(CreateGroupRequest request, StreamObserver<CreateGroupResponse> observer) {
         GrpcCalls.answer(executor, observer, () -> {
-            raft.membership().createGroup(GrpcCalls.groupId(request.getGroupId()), request.getMembersList());
+            UUID group = GrpcCalls.groupId(request.getGroupId());
+            if (request.getPredecessorsCount() > 0
+                    && ErasureCode.of(new GroupId(group)).isPresent()) {
+                raft.recovery()
+                        .rejoin(
+                                group,
+                                request.getPredecessorsList().stream()
+                                        .map(GrpcCalls::groupId)
+                                        .toList());
+            } else {
+                raft.membership().createGroup(group, request.getMembersList());
+            }
             return CreateGroupResponse.getDefaultInstance();
         });
     }
@@ -162,6 +180,30 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
                             request.getExpectedList(),
                             request.getMembersList());
             return ReconfigureGroupResponse.getDefaultInstance();
+        });
+    }
+
+    @Override
+    public void setGroupRedundancy(
+            SetGroupRedundancyRequest request, StreamObserver<SetGroupRedundancyResponse> observer) {
+        GrpcCalls.answer(executor, observer, () -> {
+            UUID group = GrpcCalls.groupId(request.getGroupId());
+            Redundancy next = request.getChange().getNext();
+            Optional<ErasureCode> code = ErasureCode.of(new GroupId(group));
+            if (next.getDataShards() != code.map(ErasureCode::data).orElse(0)
+                    || next.getParityShards() != code.map(ErasureCode::parity).orElse(0)) {
+                throw Refusal.invalid("group " + group + " keeps "
+                        + code.map(each -> "shards of " + each).orElse("copies") + ", as its id says");
+            }
+            Command command =
+                    Command.newBuilder().setSetRedundancy(request.getChange()).build();
+            raft.formatUpgrade().check(group, command);
+            Result result = raft.propose(group, command).join();
+            if (result.hasFailure()) {
+                throw Refusal.of(
+                        result.getFailure().getCode(), result.getFailure().getMessage());
+            }
+            return SetGroupRedundancyResponse.getDefaultInstance();
         });
     }
 

@@ -53,6 +53,8 @@ final class ApplyContext {
     /** The time of the step of an exclusive mount that is being applied; else 0. */
     long deferredTimeMs;
 
+    boolean hasNewRedundancy;
+
     private final long term;
     private final long index;
     private long indexOffset;
@@ -189,6 +191,7 @@ final class ApplyContext {
                 result.setChunks(entries.references().chunks().claim(volume(command), command.getClaimChunks()));
             case CREATE_VOLUME -> {
                 checkOpen();
+                StoredRedundancy.checkTakesVolumes(transaction);
                 result.setVolume(volumes.create(this, command.getCreateVolume().getSpec(), null)
                         .toProto());
             }
@@ -249,6 +252,10 @@ final class ApplyContext {
             }
             case SET_CLOSED -> {
                 setClosed(command.getSetClosed().getClosed());
+                result.setDone(Done.getDefaultInstance());
+            }
+            case SET_REDUNDANCY -> {
+                StoredRedundancy.set(this, command.getSetRedundancy());
                 result.setDone(Done.getDefaultInstance());
             }
             case RAISE_FORMAT -> {

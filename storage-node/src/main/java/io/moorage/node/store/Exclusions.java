@@ -83,7 +83,8 @@ final class Exclusions {
             case CREATE_PIN, RENEW_PIN, RELEASE_PIN, CLAIM_CHUNKS, SWEEP_HISTORY, NOTE_READS -> Stream.empty();
             case JOIN_EXTENTS, HOLD_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES, MOVE_EXTENTS -> Stream.empty();
             case CONTINUE_RESTORE, EMIGRATE, IMPORT_RECORDS, BUILD_TREE, COMPACT_FILE -> Stream.empty();
-            case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, SET_CLOSED, OPERATION_NOT_SET -> Stream.empty();
+            case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, SET_CLOSED, SET_REDUNDANCY, OPERATION_NOT_SET ->
+                Stream.empty();
         };
         holders.forEachOrdered(holder -> refuseUnless(holder, NO_SESSION));
     }

@@ -15,6 +15,7 @@ import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Failure;
+import io.moorage.protocol.v1.Redundancy;
 import io.moorage.protocol.v1.Result;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -62,7 +63,7 @@ public final class GroupStore implements AutoCloseable {
     public static final int FIRST_FORMAT = 2;
 
     /** The newest format that this build supports. */
-    public static final int NEWEST_FORMAT = 13;
+    public static final int NEWEST_FORMAT = 14;
 
     /** Hashes of this many log entries are kept for comparison with the leader's. */
     private static final int MAX_RECENT_HASHES = 1024;
@@ -78,6 +79,7 @@ public final class GroupStore implements AutoCloseable {
     private volatile long nextLeaseEndMs;
     private volatile Position position;
     private volatile int format;
+    private volatile Redundancy redundancy;
 
     /**
      * The log entry applied last, and what depends on it.
@@ -214,6 +216,7 @@ public final class GroupStore implements AutoCloseable {
     private void load() {
         position = Position.parse(store.get(Family.META, Keys.APPLIED));
         format = ByteBuffer.wrap(store.get(Family.META, Keys.FORMAT)).getInt();
+        redundancy = StoredRedundancy.read(store);
         volumes = Volumes.load(store);
         sessions = Sessions.load(store);
         leases = Leases.load(store, volumes);
@@ -227,6 +230,11 @@ public final class GroupStore implements AutoCloseable {
     /** Returns the store format after the log entry applied last. */
     public int format() {
         return format;
+    }
+
+    /** Returns how the group keeps bytes; the default instance until it has stored that. */
+    public Redundancy redundancy() {
+        return redundancy;
     }
 
     /**
@@ -265,6 +273,9 @@ public final class GroupStore implements AutoCloseable {
             commit(context.position(), transaction, results);
             nextLeaseEndMs = leases.first() == null ? NO_LEASES : leases.first().expiresAtMs();
             format = context.format();
+            if (context.hasNewRedundancy) {
+                redundancy = StoredRedundancy.read(store);
+            }
             return new ApplyOutcome(
                     results,
                     context.referenced,

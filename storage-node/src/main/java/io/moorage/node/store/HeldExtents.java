@@ -33,6 +33,7 @@ final class HeldExtents {
         if (!referenced && hold.getExtentsCount() > 0) {
             context.checkOpen();
         }
+        StoredRedundancy.checkTakes(context.transaction, hold);
         ExtentOwner claimed = hold.getOwner();
         ExtentOwner owner = owner(context.transaction, claimed.getId());
         if (owner == null) {

@@ -74,7 +74,8 @@ final class ReplicationOperations {
                         && !command.getMount().getCall().hasCloseSession()
                         && !(command.getMount().getCall().hasBatch()
                                 && command.getMount().getStepsCount() == 0);
-            case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, SET_CLOSED, OPERATION_NOT_SET -> false;
+            case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, SET_CLOSED, SET_REDUNDANCY, OPERATION_NOT_SET ->
+                false;
         };
     }
 

@@ -421,6 +421,14 @@ public final class StoreView implements AutoCloseable {
         return record == null ? 0 : ExtentRecord.parse(record).heldAtMs();
     }
 
+    /** Returns an extent that this group has to store; empty unless it {@link #isReferenced}. */
+    public Optional<ExtentRef> storedExtent(long volume, long idHigh, long idLow) {
+        return Optional.ofNullable(view.get(Family.REFS, Keys.extent(volume, idHigh, idLow)))
+                .map(ExtentRecord::parse)
+                .filter(record -> record.place() == null)
+                .map(record -> new ExtentRef(volume, idHigh, idLow, record.length(), record.crc32c()));
+    }
+
     /**
      * Visits all extents that this group has to store in extent files, ordered by volume and id as unsigned bytes.
      *

@@ -60,7 +60,9 @@ class ReplicaTest {
                         ForkJoinPool.commonPool(),
                         here,
                         peers,
-                        new NodeKeys(group -> directory)),
+                        new NodeKeys(group -> directory),
+                        new DownloadPool(here, () -> true, System::nanoTime),
+                        "node.1"),
                 List::of);
         replica.open();
     }

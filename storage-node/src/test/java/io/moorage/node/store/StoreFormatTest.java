@@ -56,7 +56,8 @@ class StoreFormatTest {
         "10, 8371633729979045552",
         "11, 3967670116821037554",
         "12, -336536798622373631",
-        "13, 5450678180615720633"
+        "13, 5450678180615720633",
+        "14, -2738479270229264077"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -72,7 +73,12 @@ class StoreFormatTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"11, 171674308357749782", "12, 6213172658057832174", "13, 2591833201543641165"})
+    @CsvSource({
+        "11, 171674308357749782",
+        "12, 6213172658057832174",
+        "13, 2591833201543641165",
+        "14, 2591833201543641165"
+    })
     void mountableVolumesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 8; seed++) {
             TreeSimulation simulation =

@@ -260,7 +260,8 @@ final class Nemesis {
         String names = faults.stream().map(Fault::name).collect(Collectors.joining(","));
         return "SEED=" + seed + " ROUNDS=1 SECONDS_EACH=" + length.toSeconds() + " NODES=" + nodes + " FAULTS=" + names
                 + " WORKLOADS=" + String.join(",", workloadNames) + " ENCRYPTED="
-                + Boolean.getBoolean("nemesis.encrypted") + " COLD=" + Boolean.getBoolean("nemesis.cold")
+                + Boolean.getBoolean("nemesis.encrypted") + " COLD=" + Boolean.getBoolean("nemesis.cold") + " CODED="
+                + Boolean.getBoolean("nemesis.coded")
                 + " bench/nemesis.sh";
     }
 

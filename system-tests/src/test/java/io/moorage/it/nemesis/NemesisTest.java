@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   <li>nemesis.nodes: 3, or more for several groups. Default 4
  *   <li>nemesis.encrypted: whether the volume is encrypted, compressed and deduplicated. Default false
  *   <li>nemesis.cold: whether extents are offloaded and recalled; needs more than 3 nodes. Default false
+ *   <li>nemesis.coded: whether extents are erasure-coded, recoded and copied again; needs 6 nodes. Default false
  *   <li>nemesis.faults: names of {@link Fault}s, separated by commas. Default: all
  *   <li>nemesis.workloads: names of {@link Workload}s, separated by commas. Default: all; "mounts" only as root with FUSE
  * </ul>

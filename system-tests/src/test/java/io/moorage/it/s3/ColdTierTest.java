@@ -8,7 +8,7 @@ import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.moorage.admin.audit.ColdAudit;
+import io.moorage.admin.audit.VolumeAudit;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.places.Places;
 import io.moorage.client.CallOptions;
@@ -305,7 +305,8 @@ class ColdTierTest {
                         .addExtents(extent.getExtent())));
         for (int copies : new int[] {1, 0}) {
             flipRemoteByte();
-            new ColdAudit(operator, snapshot(), home, state, storeId(), true).run();
+            VolumeAudit.ofColdStore(operator, snapshot(), home, state, storeId(), true)
+                    .run();
             assertThat(operator.extents()
                             .list(home, state.getOwnerId(), null, 10, 0)
                             .getExtentsList())
@@ -321,6 +322,8 @@ class ColdTierTest {
         assertThat(hot.hasPlace())
                 .as("the groups share their nodes, so it is at home")
                 .isFalse();
+        passUntil(() -> coldBytes("a") == SIZE);
+        // The former copy stays on the disks for its readers.
         Extent spare =
                 hot.getExtent().toBuilder().setIdLow(StoreLimits.INLINE_IDS).build();
         GroupSnapshot group = snapshot().group(home).orElseThrow();
@@ -336,7 +339,6 @@ class ColdTierTest {
                         .setSource(source)
                         .addExtents(spare)));
         operator.extents().awaitCopies(group, ExtentCalls.ownerOf(home, state()), List.of(spare));
-        passUntil(() -> coldBytes("a") == SIZE);
         List<String> damaged = objects();
         flipRemoteByte();
 

@@ -8,6 +8,8 @@ import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -104,6 +106,12 @@ final class GroupCreation {
                     "groups are created when all " + cluster.getSpec().nodes() + " storage nodes exist; "
                             + snapshot.nodes().size() + " exist now");
         }
+        if (ErasureCode.of(desired.id()).isPresent()
+                && snapshot.ledGroups().stream()
+                        .anyMatch(group -> group.description().getStoreFormat() < StoreLimits.REDUNDANCY_FORMAT)) {
+            return Optional.of(
+                    "erasure coding begins when all storage nodes run this release, without storage.max-format");
+        }
         int candidates = candidates().size();
         return candidates < desired.replicas()
                 ? Optional.of("a group of " + desired.replicas() + " replicas needs as many storage nodes that accept"
@@ -113,6 +121,7 @@ final class GroupCreation {
 
     private List<NodeInfo> candidates() {
         return snapshot.nodes().stream()
+                .limit(cluster.getSpec().nodes())
                 .flatMap(node -> node.info().stream())
                 .filter(info -> policy.takesReplicas(info.getName()))
                 .toList();

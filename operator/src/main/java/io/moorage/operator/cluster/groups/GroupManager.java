@@ -76,7 +76,8 @@ public final class GroupManager {
         boolean creatingSystemVolume = createSystemVolume(cluster, client, plan, snapshot, onTaskEnd);
         boolean busy = !creation.groups().isEmpty() || creatingSystemVolume;
 
-        List<MembershipStep> healing = new MembershipPlanner(policy, snapshot).plan();
+        MembershipPlanner planner = new MembershipPlanner(policy, snapshot);
+        List<MembershipStep> healing = planner.plan();
         for (MembershipStep step : healing) {
             if (step instanceof MembershipStep.Blocked) {
                 blocked.add("group " + step.group() + ": " + step.reason());
@@ -103,6 +104,12 @@ public final class GroupManager {
         }
         boolean running = snapshot.groups().stream()
                 .anyMatch(group -> tasks.running(group.id()).isPresent());
+        if (!creatingSystemVolume) {
+            planner.storeCopies().stream()
+                    .filter(step -> !healed.contains(step.group()) && !plan.isObsolete(step.group()))
+                    .forEach(step ->
+                            tasks.start(step.group(), step.what(), () -> step.execute(client.admin()), onTaskEnd));
+        }
         return new GroupChanges(busy || running, blocked);
     }
 

@@ -1,12 +1,15 @@
 package io.moorage.operator.cluster.groups;
 
+import com.google.common.math.IntMath;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec.GroupPool;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeStatus;
 import io.moorage.operator.common.GroupIds;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.util.Collection;
 import java.util.Comparator;
@@ -15,14 +18,18 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Which groups a cluster should have: those of its pools (spec.groups), one for each dedicated or encrypted volume,
- * and those that exist already. A group is obsolete if it holds no volume, and was dedicated to a deleted one or is more than
+ * striped ones for the erasure codes of its volumes, and those that exist already. A group is obsolete if it holds no volume, and was dedicated to a deleted one or is more than
  * spec.groups asks for. Without spec.groups, no shared group is removed: the default follows the number of nodes, and a change of
- * that should not move more data than needed. Immutable.
+ * that should not move more data than needed. A striped group is obsolete if no volume has its code, and is removed once it is empty.
+ * Immutable.
  */
 public final class GroupPlan {
     /** More groups would cost every node threads and heartbeats without spreading the load better. */
@@ -69,7 +76,38 @@ public final class GroupPlan {
                 .sorted(Comparator.comparing(volume -> volume.getMetadata().getName()))
                 .forEach(volume -> ownGroup(cluster, volume)
                         .ifPresent(id -> desired.put(id, new DesiredGroup(id, replicasOf(volume, id), true))));
+        addStriped(cluster, volumes);
         findObsolete(cluster, volumes);
+    }
+
+    /** Each code gets the fewest groups with which all nodes store equally many shards, at most 12. Existing groups stay. */
+    private void addStriped(StorageCluster cluster, Collection<Volume> volumes) {
+        Map<ErasureCode, Long> epochs = new TreeMap<>(Comparator.comparing(ErasureCode::toString));
+        for (Volume volume : volumes) {
+            Optional.ofNullable(volume.getStatus())
+                    .map(VolumeStatus::erasureCoding)
+                    .map(VolumeStatus.ErasureCodingStatus::code)
+                    .flatMap(ErasureCode::parse)
+                    .ifPresent(code -> epochs.merge(
+                            code,
+                            (long) Objects.hash(
+                                    volume.getMetadata().getUid(),
+                                    volume.getMetadata().getGeneration()),
+                            Long::sum));
+        }
+        int nodes = cluster.getSpec().nodes();
+        epochs.forEach((code, epoch) -> {
+            Set<GroupId> groups = new TreeSet<>(Comparator.comparing(GroupId::toString));
+            previousReplicas.keySet().stream()
+                    .filter(id -> ErasureCode.of(id).equals(Optional.of(code)))
+                    .forEach(groups::add);
+            int count =
+                    nodes < code.width() ? 0 : Math.min(nodes / IntMath.gcd(nodes, code.width()), MAX_DEFAULT_GROUPS);
+            for (int ordinal = 0; groups.size() < count; ordinal++) {
+                groups.add(ids.current(GroupIds.ofStripe(cluster, code, epoch, ordinal)));
+            }
+            groups.forEach(id -> desired.put(id, new DesiredGroup(id, code.width(), false)));
+        });
     }
 
     /** The group of an unreadable volume keeps its members. */
@@ -104,6 +142,7 @@ public final class GroupPlan {
         cluster.getStatus().groups().stream()
                 .filter(group -> !Boolean.TRUE.equals(group.system()))
                 .filter(group -> (Boolean.TRUE.equals(group.dedicated())
+                                || group.erasureCode() != null
                                 || !cluster.getSpec().groups().isEmpty())
                         && Integer.valueOf(0).equals(group.volumes())
                         && !used.contains(group.id()))
@@ -185,6 +224,10 @@ public final class GroupPlan {
         int wanted = group.getWantedReplicas();
         if (isObsolete(id) && group.getExtentOwners() == 0) {
             return members;
+        }
+        Optional<ErasureCode> code = ErasureCode.of(id);
+        if (code.isPresent()) {
+            return code.get().width();
         }
         return desired(id)
                 .map(each -> Math.max(each.replicas(), wanted))

@@ -2,6 +2,7 @@ package io.moorage.operator.cluster.groups;
 
 import io.moorage.admin.membership.MembershipStep;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -20,10 +21,13 @@ final class GroupRemoval {
 
     private GroupRemoval() {}
 
-    /** Returns the groups that have to be closed, or opened again because they are needed after all. */
+    /** Returns the groups that have to be closed, or opened again because they are needed after all. Coded data of deleted volumes stays where it is. */
     static List<GroupSnapshot> toCloseOrOpen(GroupPlan plan, ClusterSnapshot snapshot) {
         return snapshot.ledGroups().stream()
-                .filter(group -> group.isClosed() != (plan.isObsolete(group.id()) && !isHome(group)))
+                .filter(group -> group.isClosed()
+                        != (plan.isObsolete(group.id())
+                                && !isHome(group)
+                                && group.shards().map(GroupShards::isEmpty).orElse(true)))
                 .toList();
     }
 

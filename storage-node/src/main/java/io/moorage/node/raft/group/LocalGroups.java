@@ -17,8 +17,8 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.Result;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.apache.ratis.proto.RaftProtos;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -74,7 +75,7 @@ public final class LocalGroups implements AutoCloseable {
     /** Adds a group. Ratis calls this when it opens the group's log. */
     public StateMachine newStateMachine(RaftGroupId id) {
         UUID group = id.getUuid();
-        Replica replica = new Replica(group, directory.group(group), resources, () -> otherMemberAddresses(group));
+        Replica replica = new Replica(group, directory.group(group), resources, () -> otherMembers(group));
         GroupStateMachine machine = new GroupStateMachine(this, replica);
         machines.put(group, machine);
         return machine;
@@ -212,18 +213,31 @@ public final class LocalGroups implements AutoCloseable {
 
     /** Service addresses of the group's other members, the leader first if it is known. */
     public List<String> otherMemberAddresses(UUID group) {
-        List<String> addresses = new ArrayList<>();
-        ReplicaStatus status = status(group);
-        for (Member member : status.members()) {
-            if (!member.getNodeId().equals(nodeId())) {
-                addresses.add(
-                        member.getNodeId().equals(status.leader()) ? 0 : addresses.size(), member.getServiceAddress());
-            }
-        }
-        if (addresses.isEmpty() && !status.leaderServiceAddress().isEmpty()) {
-            addresses.add(status.leaderServiceAddress());
-        }
-        return addresses;
+        return otherMembers(group).stream().map(Member::getServiceAddress).toList();
+    }
+
+    /** A replica that waits to be added knows only its leader. */
+    private List<Member> otherMembers(UUID group) {
+        RaftServer.Division division = division(group);
+        RaftProtos.RaftPeerProto leader = division.getInfo()
+                .getRoleInfoProto()
+                .getFollowerInfo()
+                .getLeaderInfo()
+                .getId();
+        String leaderId = leader.getId().toStringUtf8();
+        List<Member> others = division.getRaftConf().getCurrentPeers().stream()
+                .map(RatisClient::member)
+                .filter(member -> !member.getNodeId().equals(nodeId()))
+                .sorted(Comparator.comparing(
+                                (Member member) -> !member.getNodeId().equals(leaderId))
+                        .thenComparing(Member::getNodeId))
+                .toList();
+        return others.isEmpty() && !leader.getClientAddress().isEmpty()
+                ? List.of(Member.newBuilder()
+                        .setNodeId(leaderId)
+                        .setServiceAddress(leader.getClientAddress())
+                        .build())
+                : others;
     }
 
     private GroupStateMachine machine(UUID group) {

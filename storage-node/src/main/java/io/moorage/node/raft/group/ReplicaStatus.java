@@ -5,10 +5,12 @@ import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ExtentOwner;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.FollowerProgress;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.Redundancy;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Role;
@@ -19,6 +21,8 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import org.apache.ratis.proto.RaftProtos;
@@ -30,11 +34,9 @@ import org.apache.ratis.server.protocol.TermIndex;
  * The status of this node's replica of a group at one moment.
  *
  * @param leader node id; empty if unknown
- * @param leaderServiceAddress as the leader itself announced it; empty if unknown
  * @param info the status as the protocol has it
  */
-public record ReplicaStatus(
-        boolean isLeader, String leader, String leaderServiceAddress, List<Member> members, ReplicaInfo info) {
+public record ReplicaStatus(boolean isLeader, String leader, List<Member> members, ReplicaInfo info) {
 
     /** @param predecessors groups that this group replaced, as far as this node has recorded it */
     static ReplicaStatus of(RaftServer.Division division, Replica replica, Set<UUID> predecessors) {
@@ -44,13 +46,9 @@ public record ReplicaStatus(
                 .sorted(Comparator.comparing(Member::getNodeId))
                 .toList();
         String leader = info.getLeaderId() == null ? "" : info.getLeaderId().toString();
-        String leaderAddress = info.getRoleInfoProto()
-                .getFollowerInfo()
-                .getLeaderInfo()
-                .getId()
-                .getClientAddress();
         // Read before the missing extents are counted, so that the count covers everything up to this index.
         long applied = Math.max(0, info.getLastAppliedIndex());
+        OptionalInt slot = replica.slot();
         ReplicaInfo.Builder status = ReplicaInfo.newBuilder()
                 .setGroupId(GroupId.bytes(replica.group()))
                 .setRole(role(info))
@@ -58,13 +56,19 @@ public record ReplicaStatus(
                 .setLeaderNodeId(leader)
                 .addAllMembers(members)
                 .setMissingExtents(replica.missingExtents())
+                .setMissingBytes(replica.missingBytes())
                 .setReclaimableBytes(replica.reclaimableBytes());
+        slot.ifPresent(status::setSlot);
+        Redundancy redundancy = replica.store().redundancy();
+        if (!redundancy.equals(Redundancy.getDefaultInstance())) {
+            status.setRedundancy(redundancy);
+        }
         replica.keys().ifPresent(status::setKeys);
         setState(status, division, replica, members);
         if (!info.isAlive() || !replica.failure().isEmpty()) {
             // The log is closed and cannot be read.
             status.setRole(Role.ROLE_FOLLOWER);
-            return new ReplicaStatus(false, leader, leaderAddress, members, status.build());
+            return new ReplicaStatus(false, leader, members, status.build());
         }
         TermIndex last = lastEntry(division, replica);
         status.setCommitIndex(Math.max(0, division.getRaftLog().getLastCommittedIndex()))
@@ -79,7 +83,7 @@ public record ReplicaStatus(
         if (info.isLeader()) {
             status.addAllFollowers(followers(division)).setOperationsPerSecond(operationsPerSecond);
         }
-        return new ReplicaStatus(info.isLeader(), leader, leaderAddress, members, status.build());
+        return new ReplicaStatus(info.isLeader(), leader, members, status.build());
     }
 
     /** Adds totals over all volumes, and the groups that this one superseded. */
@@ -87,7 +91,8 @@ public record ReplicaStatus(
         long entries = 0;
         long bytes = 0;
         boolean hasSystemVolume = false;
-        boolean isDedicated = status.hasKeys();
+        Optional<ErasureCode> code = ErasureCode.of(new GroupId(replica.group()));
+        boolean isDedicated = status.hasKeys() || code.isPresent();
         int wantedReplicas = 0;
         try (Replica.Reading reading = replica.readNow()) {
             List<Volume> volumes = reading.view().volumes();
@@ -127,7 +132,7 @@ public record ReplicaStatus(
                     .addAllEmigrants(reading.view().emigrants())
                     .setPurgedIndex(replica.purgedIndex())
                     .setEntries(entries)
-                    .setStoredBytes(bytes)
+                    .setStoredBytes(bytes / code.map(ErasureCode::data).orElse(1))
                     .setSystem(hasSystemVolume)
                     .setDedicated(isDedicated)
                     .setWantedReplicas(wantedReplicas)

@@ -8,11 +8,14 @@ import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.group.ReplicaStatus;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.raft.ratis.ReplayGuard;
+import io.moorage.node.replica.Replica;
 import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.replica.StateDirectory;
 import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.SystemFiles;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.FollowerProgress;
 import io.moorage.protocol.v1.Member;
@@ -21,6 +24,8 @@ import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.RewriteReplicaRequest;
 import io.moorage.protocol.v1.SetKeysRequest;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -103,8 +108,7 @@ public final class GroupMembership {
                     ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
                     "this node is " + groups.nodeId() + ", which is not among the members of group " + group);
         }
-        // An earlier attempt may have left files.
-        DurableFiles.deleteTree(directory.group(group));
+        deleteFormerFiles(group);
         RaftClientReply reply = client.addGroup(
                 RaftGroup.valueOf(
                         RaftGroupId.valueOf(group),
@@ -118,6 +122,20 @@ public final class GroupMembership {
         }
         stopped.replaced(group);
         LOG.info("group {}: created a replica; the group has {} members", group, members.size());
+    }
+
+    /** An earlier attempt or a damaged replica may have left files. Shards stay: they have checksums, and no other member has them. */
+    private void deleteFormerFiles(UUID group) throws IOException {
+        Path data = directory.group(group);
+        if (ErasureCode.of(new GroupId(group)).isEmpty() || !Files.isDirectory(data)) {
+            DurableFiles.deleteTree(data);
+            return;
+        }
+        for (Path part : SystemFiles.listOthers(data)) {
+            if (!part.endsWith(Replica.EXTENTS)) {
+                DurableFiles.deleteTree(part);
+            }
+        }
     }
 
     private static boolean contains(List<Member> members, String nodeId) {

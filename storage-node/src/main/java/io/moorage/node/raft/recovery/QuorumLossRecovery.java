@@ -108,6 +108,25 @@ public final class QuorumLossRecovery {
         }
     }
 
+    /**
+     * Creates an empty replica of a striped group that was recovered, with the shards that this node has under its former ids. No other
+     * member has these, unlike the copies of other groups.
+     */
+    public void rejoin(UUID group, List<UUID> predecessors) throws IOException {
+        synchronized (membership) {
+            Map<UUID, StoppedReplicas.Status> others = stopped.status();
+            for (UUID former : predecessors) {
+                if (groups.contains(former) || others.containsKey(former)) {
+                    supersession.setAside(former, group, groups, stopped);
+                }
+                if (!groups.contains(group) && !others.containsKey(group)) {
+                    superseded.handOverExtents(former, group);
+                }
+            }
+            membership.createGroup(group, List.of());
+        }
+    }
+
     private void openSuccessor(Succession succession) throws IOException {
         superseded.moveFiles(succession, groups.self());
         stopped.movedAway(succession.group());

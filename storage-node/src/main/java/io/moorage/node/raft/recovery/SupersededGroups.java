@@ -4,7 +4,10 @@ import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.log.LogInspection;
 import io.moorage.node.raft.ratis.RatisClient;
+import io.moorage.node.replica.Replica;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.SystemFiles;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
 import java.io.InputStream;
@@ -93,7 +96,10 @@ public final class SupersededGroups {
 
     /** The id of the group that a member's replica becomes: always the same one, and a different one for each member. */
     static UUID successorId(UUID group, String nodeId) {
-        return UUID.nameUUIDFromBytes(("recovered/" + group + "/" + nodeId).getBytes(StandardCharsets.UTF_8));
+        UUID id = UUID.nameUUIDFromBytes(("recovered/" + group + "/" + nodeId).getBytes(StandardCharsets.UTF_8));
+        return ErasureCode.of(new GroupId(group))
+                .map(code -> code.groupId(id).uuid())
+                .orElse(id);
     }
 
     /** Writes a record, synced to disk. */
@@ -139,6 +145,18 @@ public final class SupersededGroups {
             DurableFiles.move(directory.group(group), dataTarget);
         }
         DurableFiles.move(log, logTarget);
+    }
+
+    /** Moves the extents of a replica that was set aside to a replica that is about to be created. Does nothing if it has none. */
+    void handOverExtents(UUID former, UUID group) throws IOException {
+        Path target = directory.group(group).resolve(Replica.EXTENTS);
+        // The files of a replica with a damaged log have not moved.
+        for (Path data : List.of(directory.superseded(former).resolve("state"), directory.group(former))) {
+            if (Files.isDirectory(data.resolve(Replica.EXTENTS)) && !Files.exists(target)) {
+                Files.createDirectories(target.getParent());
+                DurableFiles.move(data.resolve(Replica.EXTENTS), target);
+            }
+        }
     }
 
     private Path log(UUID group) {

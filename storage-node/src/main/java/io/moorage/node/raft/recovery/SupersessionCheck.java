@@ -89,11 +89,17 @@ public final class SupersessionCheck {
             }
         }
         for (Map.Entry<UUID, UUID> found : successors(members).entrySet()) {
-            UUID group = found.getKey();
-            // A locked replica must not be opened meanwhile.
-            synchronized (stopped) {
-                stopped.stop(group, "it was superseded by group " + found.getValue());
-                moveAway(group, found.getValue(), groups.self());
+            setAside(found.getKey(), found.getValue(), groups, stopped);
+        }
+    }
+
+    /** Stops this node's replica of a superseded group, and moves its files away. Does nothing the second time. */
+    void setAside(UUID group, UUID successor, LocalGroups groups, StoppedReplicas stopped) throws IOException {
+        // A locked replica must not be opened meanwhile.
+        synchronized (stopped) {
+            if (!superseded.contains(group)) {
+                stopped.stop(group, "it was superseded by group " + successor);
+                moveAway(group, successor, groups.self());
                 stopped.movedAway(group);
             }
         }

@@ -5,7 +5,9 @@ import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentForms;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Compose;
 import io.moorage.protocol.v1.Content;
@@ -161,7 +163,14 @@ public final class CommandValidator {
             case MOUNT -> MountValidator.check(command.getMount());
             case BUILD_TREE -> checkLimit(command.getBuildTree().getLimit(), StoreLimits.MAX_CLONE_STEP);
             case COMPACT_FILE -> MountValidator.check(command.getCompactFile());
-            case DELETE_VOLUME, BARRIER, VERIFY_STATE, SET_CLOSED, RAISE_FORMAT, KEEP_LEASE_ALIVE, REVOKE_LEASE -> {}
+            case DELETE_VOLUME,
+                    BARRIER,
+                    VERIFY_STATE,
+                    SET_CLOSED,
+                    SET_REDUNDANCY,
+                    RAISE_FORMAT,
+                    KEEP_LEASE_ALIVE,
+                    REVOKE_LEASE -> {}
             case OPERATION_NOT_SET ->
                 throw Refusal.invalid(
                         "the command names no operation that this version knows; are all nodes of one version?");
@@ -170,6 +179,11 @@ public final class CommandValidator {
 
     /** Returns the store format that a command needs: in an older one it must not be proposed. */
     public static int requiredFormat(Command command) {
+        ByteString source = command.getHoldExtents().getSource().getGroupId();
+        if (command.hasSetRedundancy()
+                || source.size() == 16 && ErasureCode.of(GroupId.of(source)).isPresent()) {
+            return StoreLimits.REDUNDANCY_FORMAT;
+        }
         if (MountValidator.needsLinkFormat(command) || MountValidator.linkTagOf(command) != 0) {
             return StoreLimits.LINK_FORMAT;
         }

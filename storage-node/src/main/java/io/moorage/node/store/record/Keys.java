@@ -14,6 +14,7 @@ public final class Keys {
     public static final byte[] APPLIED = ascii("applied");
     public static final byte[] FORMAT = ascii("format");
     public static final byte[] CLOSED = ascii("closed");
+    public static final byte[] REDUNDANCY = ascii("redundancy");
     public static final byte[] SWEEP = ascii("sweep");
     public static final byte[] VOLUME_FROM = ascii("volume/");
     public static final byte[] VOLUME_TO = ascii("volume0");

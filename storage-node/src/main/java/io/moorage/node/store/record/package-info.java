@@ -27,6 +27,7 @@
  * <tr><td></td><td>"chunk/", volume, hash (16 bytes)</td><td>{@code Extent} with that content, see {@code ChunkIndex}</td></tr>
  * <tr><td></td><td>"sweep"</td><td>the HISTORY key at which the next sweep continues; absent: at the first</td></tr>
  * <tr><td></td><td>"closed"</td><td>empty: the group takes nothing new, because it is to be removed</td></tr>
+ * <tr><td></td><td>"redundancy"</td><td>{@code Redundancy}: copies, or the code and the slots of a striped group</td></tr>
  * <tr><td></td><td>"predecessor/", group id (16 bytes)</td><td>empty: this group replaced that one, which had lost its
  *     majority</td></tr>
  * <tr><td></td><td>"owner/", owner id</td><td>{@code ExtentOwner}: a volume of another group that owns extents here</td></tr>

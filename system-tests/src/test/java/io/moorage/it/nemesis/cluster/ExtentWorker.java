@@ -106,7 +106,7 @@ public final class ExtentWorker implements AutoCloseable {
     }
 
     private ExtentAudit.Findings audit(ClusterSnapshot snapshot, Duration grace, boolean mends) {
-        ExtentAudit audit = new ExtentAudit(client.extents(), client.calls(), grace, mends);
+        ExtentAudit audit = new ExtentAudit(client, grace, mends);
         ExtentAudit.Findings findings = new ExtentAudit.Findings(0, 0, 0);
         for (GroupId home : cluster.groups()) {
             findings = findings.plus(audit.audit(snapshot, snapshot.current(home)));
@@ -115,7 +115,7 @@ public final class ExtentWorker implements AutoCloseable {
     }
 
     private void auditWhileClientsWrite(ClusterSnapshot snapshot) {
-        ExtentAudit audit = new ExtentAudit(client.extents(), client.calls(), ExtentAudit.DEFAULT_GRACE, true);
+        ExtentAudit audit = new ExtentAudit(client, ExtentAudit.DEFAULT_GRACE, true);
         report("while clients write", audit.audit(snapshot, cluster.volume()));
         // Extents of a volume that was just deleted are left over until its release is delivered.
         ExtentAudit.Findings all = audit(snapshot, ExtentAudit.DEFAULT_GRACE, true);

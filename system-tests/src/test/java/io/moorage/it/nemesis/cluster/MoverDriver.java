@@ -15,8 +15,10 @@ import io.moorage.mover.jobs.JobKind;
 import io.moorage.mover.relocation.OutboxDelivery;
 import io.moorage.objectstore.ColdTargets;
 import io.moorage.objectstore.TargetLocation;
+import io.moorage.operator.volume.GrpcVolumeOperations;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ClusterAccess;
 import io.moorage.protocol.v1.ColdStoreAccess;
 import io.moorage.protocol.v1.Command;
@@ -45,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a real {@link Mover} in this JVM, and plays its operator. The mover finds its jobs itself. To give it work all the time, this class
  * closes one data group after the other for a few seconds, as before a removal. With a cold store, it also turns the tiering of the
- * cluster's volume on and off. Thread-safe.
+ * cluster's volume on and off. With striped groups, it changes the volume's erasure code from time to time. Thread-safe.
  */
 @NullMarked
 public final class MoverDriver implements AutoCloseable {
@@ -91,6 +93,11 @@ public final class MoverDriver implements AutoCloseable {
         cluster.clients().forEach(this::connect);
     }
 
+    /** Returns the codes of the cluster's striped groups. On six nodes, the second one has a node to which its shards can move. */
+    static List<ErasureCode> codes() {
+        return Boolean.getBoolean("nemesis.coded") ? List.of(new ErasureCode(4, 2), new ErasureCode(3, 2)) : List.of();
+    }
+
     /** Lets a client read cold data. */
     public void connect(MoorageClient reader) {
         coldStore.ifPresent(
@@ -106,6 +113,7 @@ public final class MoverDriver implements AutoCloseable {
         reopen();
         List<GroupSnapshot> sources = snapshot.ledGroups().stream()
                 .filter(group -> !group.id().equals(cluster.volume().group())
+                        && group.code().isEmpty()
                         && group.description().getStoredBytes() > 0)
                 .toList();
         if (!sources.isEmpty()) {
@@ -115,7 +123,23 @@ public final class MoverDriver implements AutoCloseable {
         if (coldStore.isPresent()) {
             turnTiering();
         }
+        if (!codes().isEmpty()) {
+            changeCode();
+        }
         phaseEndNanos = System.nanoTime() + PHASE.toNanos();
+    }
+
+    /** Mostly keeps the first code. Another one, or none, moves the coded extents. */
+    private void changeCode() {
+        var volume = client.store(cluster.volume()).replication().read();
+        int choice = random.nextInt(8);
+        String code = choice == 0 ? "" : codes().get(choice == 1 ? 1 : 0).toString();
+        new GrpcVolumeOperations(client)
+                .update(
+                        cluster.volume().group(),
+                        volume.getId(),
+                        volume.getSpec().toBuilder().setErasureCode(code).build(),
+                        volume.getVersion());
     }
 
     /** Changes the direction, once bytes have moved in the present one. */
@@ -198,9 +222,11 @@ public final class MoverDriver implements AutoCloseable {
                 .sum();
     }
 
-    /** Whether jobs have moved extents between groups, and to the cold store and back if there is one. */
+    /** Whether jobs have moved extents between groups, into shards if there are codes, and to the cold store and back if there is one. */
     boolean hasMoved() {
-        return bytes(JobKind.REDUNDANCY) > 0 && (coldStore.isEmpty() || (hasOffloaded && hasRecalled));
+        return bytes(JobKind.REDUNDANCY) > 0
+                && (codes().isEmpty() || bytes(JobKind.CODING) > 0)
+                && (coldStore.isEmpty() || (hasOffloaded && hasRecalled));
     }
 
     /** Returns the bytes of each kind of job that has moved some. */

@@ -7,12 +7,14 @@ import io.grpc.NameResolverRegistry;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.rpc.ClusterAdmin;
 import io.moorage.it.nemesis.history.Timeline;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -102,7 +104,9 @@ public final class NodeCluster implements AutoCloseable {
         List<NodeReport> views = await().atMost(RECOVERY_LIMIT)
                 .until(() -> admin().describe(NODE_TIMEOUT), all -> all.stream().allMatch(NodeReport::reachable));
         if (views.size() > REPLICAS) {
-            return TestControlPlane.createGroups(adminClient);
+            List<GroupId> all = new ArrayList<>(TestControlPlane.createGroups(adminClient));
+            MoverDriver.codes().forEach(code -> all.add(TestControlPlane.createStripedGroup(adminClient, code)));
+            return all;
         }
         GroupId group = GroupId.random();
         List<Member> members = views.stream()
@@ -215,7 +219,7 @@ public final class NodeCluster implements AutoCloseable {
     }
 
     /**
-     * Waits up to 4 minutes until all nodes answer and every group has a leader and three complete replicas, at most 300
+     * Waits up to 4 minutes until all nodes answer and every group has a leader and all its replicas complete, at most 300
      * log entries apart.
      *
      * @throws org.awaitility.core.ConditionTimeoutException if the cluster does not recover, which is a finding
@@ -253,14 +257,16 @@ public final class NodeCluster implements AutoCloseable {
 
     private static String problems(GroupSnapshot group, long maxLag) {
         Collection<ReplicaInfo> replicas = group.replicas().values();
+        int members = group.code().map(ErasureCode::width).orElse(REPLICAS);
         LongSummaryStatistics applied =
                 replicas.stream().mapToLong(ReplicaInfo::getAppliedIndex).summaryStatistics();
         boolean close = applied.getCount() > 0 && applied.getMax() - applied.getMin() <= maxLag;
         boolean complete = replicas.stream()
-                .allMatch(replica -> replica.getState() == ReplicaState.REPLICA_STATE_READY
-                        && replica.getMissingExtents() == 0
-                        && replica.getMembersCount() == REPLICAS);
-        if (replicas.size() == REPLICAS && close && group.leader().isPresent() && complete) {
+                        .allMatch(replica -> replica.getState() == ReplicaState.REPLICA_STATE_READY
+                                && replica.getMissingExtents() == 0
+                                && replica.getMembersCount() == members)
+                && group.shards().map(GroupShards::areAllComplete).orElse(true);
+        if (replicas.size() == members && close && group.leader().isPresent() && complete) {
             return "";
         }
         return "group " + group.id() + ": "

@@ -1,7 +1,5 @@
-package io.moorage.mover.relocation;
+package io.moorage.admin.places;
 
-import io.moorage.admin.places.Place;
-import io.moorage.admin.places.Places;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cold.ColdObjects;

@@ -19,11 +19,11 @@ import org.jspecify.annotations.NullMarked;
 
 /** Deletes all cold objects of the volumes of a group whose key is gone. The operator asks for it, because that group has no outbox any more. */
 @NullMarked
-public final class ErasureJob extends UpkeepJob {
+public final class ColdPurgeJob extends UpkeepJob {
     private final JobSpec spec;
     private final Deque<ReleaseStep> steps = new ArrayDeque<>();
 
-    public ErasureJob(AssignedCluster cluster, JobSpec spec) {
+    public ColdPurgeJob(AssignedCluster cluster, JobSpec spec) {
         super(
                 cluster,
                 spec.getId(),

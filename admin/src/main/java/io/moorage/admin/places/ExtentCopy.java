@@ -1,13 +1,13 @@
-package io.moorage.mover.relocation;
+package io.moorage.admin.places;
 
 import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.StoredExtent;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
 
-/** Makes the copies of one batch of a {@link Relocation}. For one thread and one use. */
+/** Makes the copies of one batch of a relocation. For one thread and one use. */
 @NullMarked
-interface ExtentCopy extends AutoCloseable {
+public interface ExtentCopy extends AutoCloseable {
     /** Returns what copying an extent takes from the budget. */
     default long bytesToCopy(StoredExtent extent) throws IOException {
         return extent.getExtent().getStoredLength();

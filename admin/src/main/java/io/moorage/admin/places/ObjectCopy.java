@@ -1,9 +1,8 @@
-package io.moorage.mover.relocation;
+package io.moorage.admin.places;
 
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.moorage.admin.places.Place;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cold.ColdObjects;
@@ -31,11 +30,11 @@ final class ObjectCopy implements ExtentCopy {
     /** The copies that are not kept. */
     private final List<Extent> copies = new ArrayList<>();
 
-    ObjectCopy(MoorageClient client, GroupId home, Volume volume, Place from, Place to) throws IOException {
+    ObjectCopy(MoorageClient client, GroupId home, Volume volume, Place from, ByteString store) throws IOException {
         this.reference = VolumeRef.of(home, volume);
         this.volume = volume;
         this.from = from;
-        this.store = to.id();
+        this.store = store;
         this.objects = client.coldTier().objects(store);
     }
 

@@ -1,0 +1,143 @@
+package io.moorage.admin.membership;
+
+import io.moorage.admin.membership.MembershipStep.StoreRedundancy;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupShards;
+import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.stripe.ErasureCode;
+import io.moorage.protocol.v1.Redundancy;
+import io.moorage.protocol.v1.Slot;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Gives the slots of a striped group to its members. {@link MembershipPlanner} adds and removes these. Pure.
+ *
+ * <pre>
+ *   lost member:     it leaves -> a new one joins -> inherits the slot -> rebuilds the shards from k others
+ *   planned move:    a new one joins -> becomes the successor -> copies the shards -> the owner leaves -> the successor owns the slot
+ * </pre>
+ *
+ * <p>While fewer than k owners are members, no slot of a group with data changes hands: only the owners' disks can bring it back.
+ */
+@NullMarked
+record SlotPlanner(GroupShards shards, ClusterSnapshot cluster) {
+    /** Whether the group waits for owners of slots, and takes no other members. */
+    boolean needsOwners() {
+        return !shards.isEmpty() && shards.countOwned() < shards.code().data();
+    }
+
+    /**
+     * Returns the next change of the slots; empty if every member has the right one.
+     *
+     * @param leavesFirst orders the owners by which of them should give its slot to a surplus member
+     */
+    Optional<MembershipStep> next(Comparator<String> leavesFirst) {
+        GroupSnapshot group = shards.group();
+        if (shards.slots().isEmpty()) {
+            return first();
+        }
+        List<String> members = group.memberIds();
+        for (int i = 0; i < shards.slots().size(); i++) {
+            Slot slot = shards.slots().get(i);
+            String successor = slot.getSuccessor();
+            if (!successor.isEmpty() && !members.contains(successor)) {
+                return assign(i, slot.getOwner(), "", successor + " has left before it took over slot " + i);
+            }
+            if (!successor.isEmpty() && !members.contains(slot.getOwner())) {
+                return assign(i, successor, "", successor + " takes over slot " + i + " from " + slot.getOwner());
+            }
+        }
+        Optional<String> spare = members.stream()
+                .filter(id -> !shards.isOwner(id) && !standsInForOwner(id))
+                .min(Comparator.comparing(this::isSuccessor));
+        if (spare.isEmpty() || needsOwners()) {
+            return Optional.empty();
+        }
+        // An owner that answers may join again, and needs its own slot then.
+        Optional<Integer> vacant = slotsWhere(slot -> !members.contains(slot.getOwner()))
+                .min(Comparator.comparing(i -> cluster.node(ownerOf(i)).isPresent()));
+        if (vacant.isPresent()) {
+            return assign(
+                    vacant.get(),
+                    spare.get(),
+                    "",
+                    spare.get() + " inherits slot " + vacant.get() + " from " + ownerOf(vacant.get()));
+        }
+        if (slotsWhere(slot -> !slot.getSuccessor().isEmpty()).findAny().isPresent()) {
+            return Optional.empty();
+        }
+        int leaving = slotsWhere(slot -> true)
+                .min(Comparator.comparing(this::ownerOf, leavesFirst))
+                .orElseThrow();
+        return assign(
+                leaving,
+                ownerOf(leaving),
+                spare.get(),
+                spare.get() + " is to take over slot " + leaving + " from " + ownerOf(leaving));
+    }
+
+    private Optional<MembershipStep> first() {
+        GroupSnapshot group = shards.group();
+        ErasureCode code = shards.code();
+        if (group.members().size() < code.width()
+                || group.description().getStoreFormat() < StoreLimits.REDUNDANCY_FORMAT) {
+            return Optional.empty();
+        }
+        Redundancy.Builder next =
+                Redundancy.newBuilder().setDataShards(code.data()).setParityShards(code.parity());
+        group.memberIds().stream()
+                .limit(code.width())
+                .forEach(id -> next.addSlotsBuilder().setOwner(id));
+        return Optional.of(new StoreRedundancy(
+                group.id(),
+                Redundancy.getDefaultInstance(),
+                next.build(),
+                "it is a new group of the erasure code " + code));
+    }
+
+    /** Returns an owner that may leave, because its successor has all its shards. If it works, no other shard may be missing. */
+    Optional<String> replacedOwner() {
+        return IntStream.range(0, shards.slots().size())
+                .filter(i -> shards.has(shards.slots().get(i).getSuccessor(), i))
+                .filter(i -> shards.areAllComplete() || !shards.has(ownerOf(i), i))
+                .mapToObj(this::ownerOf)
+                .findFirst();
+    }
+
+    /** Whether a member is the successor of an owner that lacks shards, so that it may have the only ones. */
+    private boolean standsInForOwner(String nodeId) {
+        return slotsWhere(slot -> slot.getSuccessor().equals(nodeId)).anyMatch(i -> !shards.has(ownerOf(i), i));
+    }
+
+    private boolean isSuccessor(String nodeId) {
+        return shards.slots().stream().anyMatch(slot -> slot.getSuccessor().equals(nodeId));
+    }
+
+    private String ownerOf(int slot) {
+        return shards.slots().get(slot).getOwner();
+    }
+
+    private Stream<Integer> slotsWhere(Predicate<Slot> condition) {
+        return IntStream.range(0, shards.slots().size())
+                .filter(i -> condition.test(shards.slots().get(i)))
+                .boxed();
+    }
+
+    /** A successor that inherits another slot gives up its first. */
+    private Optional<MembershipStep> assign(int slot, String owner, String successor, String why) {
+        Redundancy present = shards.group().description().getRedundancy();
+        Redundancy.Builder next = present.toBuilder();
+        next.getSlotsBuilderList().stream()
+                .filter(each -> each.getSuccessor().equals(owner))
+                .forEach(Slot.Builder::clearSuccessor);
+        next.setSlots(slot, Slot.newBuilder().setOwner(owner).setSuccessor(successor));
+        return Optional.of(new StoreRedundancy(shards.group().id(), present, next.build(), why));
+    }
+}

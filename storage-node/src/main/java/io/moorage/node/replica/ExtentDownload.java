@@ -1,0 +1,305 @@
+package io.moorage.node.replica;
+
+import com.google.protobuf.ByteString;
+import io.moorage.node.extent.ExtentException;
+import io.moorage.node.extent.ExtentKey;
+import io.moorage.node.extent.ExtentStore;
+import io.moorage.node.extent.ExtentWriter;
+import io.moorage.node.rpc.PeerClient;
+import io.moorage.node.store.GroupStore.ExtentCopy;
+import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.protocol.GroupId;
+import io.moorage.protocol.bulk.BulkMessage;
+import io.moorage.protocol.bulk.BulkRead;
+import io.moorage.protocol.stripe.ByteSink;
+import io.moorage.protocol.stripe.ErasureCode;
+import io.moorage.protocol.stripe.MemberShards;
+import io.moorage.protocol.stripe.ShardEncoder;
+import io.moorage.protocol.stripe.Shards;
+import io.moorage.protocol.stripe.StripeRead;
+import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ReadExtentsRequest;
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Downloads a replica's {@link Share} of one extent, and replaces a corrupt one. At most two windows of the extent are under way, which
+ * bounds the memory.
+ *
+ * <p>A shard that has to be computed is made from all bytes of the extent, and is stored only if these have the extent's checksum. Others
+ * are copied as they are, verified block by block: a successor's from the owner of its slot, and a new data shard from the cells of a copy.
+ */
+@NullMarked
+record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, ExtentRef extent) {
+    private static final Logger LOG = LoggerFactory.getLogger(ExtentDownload.class);
+
+    private static final int COPY_WINDOW_BYTES = 2 << 20;
+    private static final int SHARD_WINDOW_BYTES = 1 << 20;
+
+    /** Writes are direct, so each one waits for the disk. */
+    private static final int WRITE_BYTES = 1 << 20;
+
+    private static final StripeRead.Patience PATIENCE =
+            new StripeRead.Patience(Duration.ofSeconds(2), Duration.ofSeconds(15));
+
+    enum Outcome {
+        COPIED,
+        /** The nodes have answered that they lack the extent, or too many of its shards. */
+        NOWHERE,
+        /** A node did not answer, its copy is corrupt, or the disk has failed. */
+        FAILED
+    }
+
+    /** A part of the source that has been requested. */
+    private interface Window extends AutoCloseable {
+        void transferTo(ByteSink out) throws IOException;
+
+        @Override
+        void close();
+    }
+
+    /** Reads the whole extent from a group of copies or of shards: another group, or the other members of this one. */
+    Outcome from(ExtentCopy source) throws InterruptedIOException {
+        ReadExtentsRequest request = request(source.group(), source.source().getOwnerId());
+        Extent whole = Extent.newBuilder()
+                .setIdHigh(source.source().getIdHigh())
+                .setIdLow(source.source().getIdLow())
+                .setLength(extent.storedLength())
+                .setStoredLength(extent.storedLength())
+                .build();
+        Optional<ErasureCode> code = ErasureCode.of(GroupId.of(source.group()));
+        return code.isPresent()
+                ? fromShards(
+                        code.get(), new MemberShards(request, source.addresses(), peers::bulk, slot -> false), whole)
+                : fromCopies(request, source.addresses(), whole);
+    }
+
+    private Outcome fromCopies(ReadExtentsRequest request, List<String> addresses, Extent whole)
+            throws InterruptedIOException {
+        // By the id, so that all members share the load, and those that copy the same extent share a page cache.
+        List<String> order = new ArrayList<>(addresses);
+        Collections.sort(order);
+        Collections.rotate(order, (int) extent.idHigh());
+        order.sort(Comparator.comparing(address -> peers.bulk(address).wasSlowLately()));
+        ErasureCode code = share.code();
+        boolean isNowhere = !order.isEmpty();
+        for (String address : order) {
+            try {
+                if (code != null && code.shardIn(share.slot(), extent.idHigh()) < code.data()) {
+                    Extent shard =
+                            whole.toBuilder().setLength(share.bytesOf(extent)).build();
+                    store(shard, false, COPY_WINDOW_BYTES, range -> copyWindow(address, request, cells(code, range)));
+                } else {
+                    store(whole, true, COPY_WINDOW_BYTES, range -> copyWindow(address, request, List.of(range)));
+                }
+                return Outcome.COPIED;
+            } catch (IOException e) {
+                noteFailure(address, e);
+                isNowhere &= e instanceof BulkRead.Failure failure && failure.isMissing();
+            }
+        }
+        return isNowhere ? Outcome.NOWHERE : Outcome.FAILED;
+    }
+
+    /** Returns where the extent has a range of this replica's data shard, which begins with a cell. */
+    private List<Extent> cells(ErasureCode code, Extent range) {
+        int first = code.shardIn(share.slot(), extent.idHigh()) * ErasureCode.CELL_BYTES;
+        int end = range.getOffset() + range.getLength();
+        List<Extent> cells = new ArrayList<>();
+        for (int at = range.getOffset(); at < end; at += ErasureCode.CELL_BYTES) {
+            cells.add(range.toBuilder()
+                    .setOffset(at * code.data() + first)
+                    .setLength(Math.min(ErasureCode.CELL_BYTES, end - at))
+                    .build());
+        }
+        return cells;
+    }
+
+    private Outcome fromShards(ErasureCode code, Shards shards, Extent whole) throws InterruptedIOException {
+        try {
+            store(whole, true, code.data() * SHARD_WINDOW_BYTES, range -> stripeWindow(code, shards, range));
+            return Outcome.COPIED;
+        } catch (IOException e) {
+            noteFailure("its shards", e);
+            // This replica lacks its own shard too.
+            return e instanceof StripeRead.TooFewShardsException few && few.missing() >= code.parity()
+                    ? Outcome.NOWHERE
+                    : Outcome.FAILED;
+        }
+    }
+
+    /** Copies the shard from the owner of this replica's slot. Returns whether that has worked. */
+    boolean fromOwner(ByteString group, String address) throws InterruptedIOException {
+        ExtentKey key = share.keyOf(MissingExtents.key(extent));
+        Extent shard = Extent.newBuilder()
+                .setIdHigh(key.high())
+                .setIdLow(key.low())
+                .setLength(share.bytesOf(extent))
+                .build();
+        try {
+            store(
+                    shard,
+                    false,
+                    COPY_WINDOW_BYTES,
+                    range -> copyWindow(address, request(group, extent.volumeId()), List.of(range)));
+            return true;
+        } catch (IOException e) {
+            noteFailure(address, e);
+            return false;
+        }
+    }
+
+    private static ReadExtentsRequest request(ByteString group, long owner) {
+        return ReadExtentsRequest.newBuilder()
+                .setGroupId(group)
+                .setVolumeId(owner)
+                .setBackground(true)
+                .build();
+    }
+
+    private void noteFailure(String source, IOException failure) throws InterruptedIOException {
+        if (failure instanceof InterruptedIOException interrupted) {
+            throw interrupted;
+        }
+        LOG.debug("cannot download extent {} from {}: {}", extent, source, failure.toString());
+    }
+
+    private Window copyWindow(String address, ReadExtentsRequest request, List<Extent> ranges) {
+        BulkRead call = new BulkRead(
+                peers.bulk(address), request.toBuilder().addAllRanges(ranges).build());
+        return new Window() {
+            @Override
+            public void transferTo(ByteSink out) throws IOException {
+                for (int left = ranges.stream().mapToInt(Extent::getLength).sum(); left > 0; ) {
+                    if (!call.await(PATIENCE.silence().toNanos())) {
+                        peers.bulk(address).noteSlow();
+                        throw new BulkRead.Failure("is too slow", null);
+                    }
+                    ByteBuffer bytes = call.take(left);
+                    left -= bytes.remaining();
+                    out.accept(bytes);
+                }
+                call.finish();
+            }
+
+            @Override
+            public void close() {
+                call.close();
+            }
+        };
+    }
+
+    private static Window stripeWindow(ErasureCode code, Shards shards, Extent range) {
+        StripeRead read = new StripeRead(code, range, shards, PATIENCE);
+        return new Window() {
+            @Override
+            public void transferTo(ByteSink out) throws IOException {
+                read.transferTo(out);
+            }
+
+            @Override
+            public void close() {
+                read.close();
+            }
+        };
+    }
+
+    /** @param isExtent whether the source is the whole extent, rather than this replica's shard of it */
+    private void store(Extent source, boolean isExtent, int windowBytes, Function<Extent, Window> request)
+            throws IOException {
+        ErasureCode code = share.code();
+        CRC32C received = new CRC32C();
+        Deque<Window> windows = new ArrayDeque<>();
+        try (Output output = new Output()) {
+            ByteSink encoder = code == null || !isExtent
+                    ? output
+                    : new ShardEncoder(code, code.shardIn(share.slot(), extent.idHigh()), source.getLength(), output);
+            for (int at = 0; at < source.getLength() || !windows.isEmpty(); ) {
+                for (; at < source.getLength() && windows.size() < 2; at += windowBytes) {
+                    int length = Math.min(windowBytes, source.getLength() - at);
+                    windows.add(request.apply(
+                            source.toBuilder().setOffset(at).setLength(length).build()));
+                }
+                windows.element().transferTo(bytes -> {
+                    received.update(bytes.duplicate());
+                    encoder.accept(bytes);
+                });
+                windows.remove().close();
+            }
+            if (isExtent && (int) received.getValue() != extent.crc32c()) {
+                LOG.error("the bytes that other nodes have of extent {} do not have its checksum", extent);
+                throw new IOException("the extent does not have its checksum");
+            }
+            output.finish();
+        } finally {
+            windows.forEach(Window::close);
+        }
+    }
+
+    /** Writes the share. It reserves space on the disk with the first write, so that a source that fails at once costs none. */
+    private final class Output implements ByteSink, AutoCloseable {
+        private final int length = share.bytesOf(extent);
+        private final ByteBuf memory = BulkMessage.BUFFERS.directBuffer(Math.min(length, WRITE_BYTES));
+        private final ByteBuffer buffer = memory.nioBuffer(0, Math.min(length, WRITE_BYTES));
+        private final CRC32C crc = new CRC32C();
+        private @Nullable ExtentWriter writer;
+
+        @Override
+        public void accept(ByteBuffer bytes) throws ExtentException {
+            crc.update(bytes.duplicate());
+            while (bytes.hasRemaining()) {
+                if (!buffer.hasRemaining()) {
+                    flush();
+                }
+                int part = Math.min(bytes.remaining(), buffer.remaining());
+                buffer.put(bytes.slice(bytes.position(), part));
+                bytes.position(bytes.position() + part);
+            }
+        }
+
+        private ExtentWriter flush() throws ExtentException {
+            if (writer == null) {
+                writer = extents.replace(share.keyOf(MissingExtents.key(extent)), length);
+            }
+            writer.write(buffer.flip());
+            buffer.clear();
+            return writer;
+        }
+
+        void finish() throws IOException {
+            try {
+                flush().finish(length, (int) crc.getValue()).get();
+            } catch (ExecutionException e) {
+                throw new IOException(e.getCause());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("the download was interrupted");
+            }
+        }
+
+        @Override
+        public void close() {
+            memory.release();
+            if (writer != null) {
+                writer.abort();
+            }
+        }
+    }
+}

@@ -1,0 +1,78 @@
+package io.moorage.node.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class DownloadPoolTest {
+    private final Deque<Runnable> threads = new ArrayDeque<>();
+    private final List<String> done = new ArrayList<>();
+    private long nowNanos;
+    private boolean hasRoom = true;
+    private int running;
+    private int mostRunning;
+    private final DownloadPool pool = new DownloadPool(threads::add, () -> hasRoom, () -> nowNanos);
+
+    /** Each download starts the waiting threads before it ends, as if it were slow. */
+    private DownloadPool.Queue queue(String name, int count) {
+        int[] left = {count};
+        return () -> left[0]-- <= 0
+                ? Optional.empty()
+                : Optional.of(() -> {
+                    done.add(name);
+                    mostRunning = Math.max(mostRunning, ++running);
+                    runThreads();
+                    running--;
+                });
+    }
+
+    private void runThreads() {
+        while (!threads.isEmpty()) {
+            threads.remove().run();
+        }
+    }
+
+    @Test
+    void replicasTakeTurnsWithFourDownloadsAtOnce() {
+        pool.wake(queue("a", 6));
+        pool.wake(queue("b", 2));
+        runThreads();
+        assertThat(String.join("", done)).isEqualTo("ababaaaa");
+        assertThat(mostRunning).isEqualTo(4);
+    }
+
+    @Test
+    void oneDownloadRunsWhileClientsUseTheNode() {
+        pool.noteRequests(50);
+        nowNanos += 1_000_000_000;
+        pool.wake(queue("a", 6));
+        runThreads();
+        assertThat(done).hasSize(6);
+        assertThat(mostRunning).isEqualTo(1);
+
+        nowNanos += 1_000_000_000;
+        pool.wake(queue("b", 6));
+        runThreads();
+        assertThat(mostRunning).isEqualTo(4);
+    }
+
+    @Test
+    void aFullDiskPausesDownloads() {
+        DownloadPool.Queue queue = queue("a", 2);
+        hasRoom = false;
+        for (int i = 0; i < 10; i++) {
+            pool.wake(queue);
+            runThreads();
+        }
+        assertThat(done).isEmpty();
+        hasRoom = true;
+        pool.wake(queue);
+        runThreads();
+        assertThat(done).hasSize(2);
+    }
+}
