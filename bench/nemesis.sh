@@ -8,6 +8,7 @@
 #   WORKLOADS=files bench/nemesis.sh                     only these clients
 #   ENCRYPTED=true bench/nemesis.sh                      with an encrypted, compressed and deduplicated volume
 #   COLD=true bench/nemesis.sh                           while extents are offloaded to a cold store and recalled
+#   CODED=true NODES=6 bench/nemesis.sh                  while extents move between copies and the erasure codes 4+2 and 3+2
 #   FAULTS=crash-leader NODES=3 WORKLOADS=register ROUNDS=1 SECONDS_EACH=600 bench/nemesis.sh
 #                                                        how long clients wait for the next leader
 set -euo pipefail
@@ -15,4 +16,5 @@ cd "$(dirname "$0")/.."
 exec ./mvnw -q -pl system-tests -am test -Dtest=NemesisTest -Dsurefire.failIfNoSpecifiedTests=false \
   -Dnemesis.seed="${SEED:-1}" -Dnemesis.rounds="${ROUNDS:-20}" -Dnemesis.seconds="${SECONDS_EACH:-45}" \
   -Dnemesis.nodes="${NODES:-4}" -Dnemesis.faults="${FAULTS:-}" \
-  -Dnemesis.workloads="${WORKLOADS:-}" -Dnemesis.encrypted="${ENCRYPTED:-false}" -Dnemesis.cold="${COLD:-false}" ${MAVEN_OPTIONS:-}
+  -Dnemesis.workloads="${WORKLOADS:-}" -Dnemesis.encrypted="${ENCRYPTED:-false}" -Dnemesis.cold="${COLD:-false}" \
+  -Dnemesis.coded="${CODED:-false}" ${MAVEN_OPTIONS:-}
