@@ -43,6 +43,7 @@ nav:
       - how-to/mount-a-volume.md
       - how-to/encrypt-a-volume.md
       - how-to/save-space.md
+      - how-to/use-erasure-coding.md
       - how-to/cache-hot-data.md
       - how-to/go-back-in-time.md
       - how-to/restore-kubernetes-resources.md
