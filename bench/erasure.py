@@ -18,7 +18,16 @@ from pathlib import Path
 
 from compare import CHECKOUT, launcher, names, number
 from comparison import BenchError
-from comparison.coded import OBJECT_BYTES, Objects, SixDrives, SixNodes, SixServers, allocated_bytes, await_condition, time_healing
+from comparison.coded import (
+    OBJECT_BYTES,
+    Objects,
+    SixDrives,
+    SixNodes,
+    SixServers,
+    allocated_bytes,
+    await_condition,
+    time_healing,
+)
 from comparison.rows import MIB
 from comparison.store import BUCKET, PORTS_PER_STORE
 

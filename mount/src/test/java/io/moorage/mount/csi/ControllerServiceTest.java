@@ -82,7 +82,9 @@ class ControllerServiceTest {
         server = new MockKubernetes();
         kubernetes = server.client();
         for (String name : List.of("main", "other")) {
-            kubernetes.resource(named(new StorageCluster(), name)).create();
+            StorageCluster cluster = named(new StorageCluster(), name);
+            cluster.setSpec(StorageClusterSpecBuilder.builder().nodes(3).build());
+            kubernetes.resource(cluster).create();
         }
         Path socket = directory.resolve("s");
         csi = new CsiServer(

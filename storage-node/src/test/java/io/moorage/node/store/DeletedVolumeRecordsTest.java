@@ -85,6 +85,7 @@ class DeletedVolumeRecordsTest {
             "APPLIED",
             "FORMAT",
             "CLOSED",
+            "REDUNDANCY",
             "SWEEP",
             "END",
             "IMPORT",
