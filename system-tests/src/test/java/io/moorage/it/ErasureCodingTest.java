@@ -1,5 +1,7 @@
 package io.moorage.it;
 
+import io.moorage.admin.membership.ManualChanges;
+
 import static io.moorage.testkit.TestFiles.get;
 import static io.moorage.testkit.TestFiles.put;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -354,6 +356,37 @@ class ErasureCodingTest {
                 .isEqualTo(new ExtentAudit.Findings(2, 0, 0));
     }
 
+    @Test
+    void aMemberThatWasReplacedBringsItsShardsBackWhenAnotherDiskIsLost() throws Exception {
+        start(6, new ErasureCode(3, 1));
+        write("a", 2 * MIB);
+        code(Duration.ZERO);
+        healer.close();
+        cluster.stop(0);
+        await().atMost(TIMEOUT)
+                .ignoreException(MoorageException.class)
+                .untilAsserted(() -> new ManualChanges(snapshot(), striped)
+                        .remove("node-0")
+                        .forEach(step -> step.execute(client.admin())));
+        cluster.stop(1);
+        wipeAndStart(1);
+        healer = new Healer(client);
+
+        // Two successors look for shards that nobody has. They must not take them for those of an abandoned copy.
+        await().atMost(TIMEOUT)
+                .during(Duration.ofSeconds(3))
+                .until(() -> group(striped).replicas().values().stream()
+                                .filter(replica -> replica.hasSlot() && replica.getMissingExtents() > 0)
+                                .count()
+                        == 2);
+        assertThat(VolumeCheck.run(client, store.volume(), false).unreadableKeys())
+                .containsExactly("a");
+
+        cluster.start(0);
+        awaitAllShards(striped);
+        checkAll();
+    }
+
     private void recover(Set<String> lost) {
         GroupRecovery plan = await().atMost(TIMEOUT)
                 .ignoreException(MoorageException.class)
@@ -372,6 +405,8 @@ class ErasureCodingTest {
                 .until(() -> snapshot()
                         .group(id)
                         .filter(group -> group.canStoreShards(group.code().orElseThrow()))
+                        .filter(group -> group.shards().orElseThrow().slots().stream()
+                                .allMatch(slot -> slot.getSuccessor().isEmpty()))
                         .isPresent());
     }
 

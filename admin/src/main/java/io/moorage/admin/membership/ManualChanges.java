@@ -3,7 +3,6 @@ package io.moorage.admin.membership;
 import io.moorage.admin.membership.MembershipStep.MoveLeader;
 import io.moorage.admin.membership.MembershipStep.Prepare;
 import io.moorage.admin.membership.MembershipStep.Reconfigure;
-import io.moorage.admin.membership.MembershipStep.Remove;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupShards;
@@ -93,10 +92,7 @@ public final class ManualChanges {
                 group.replica(info.getId()).map(ReplicaInfo::getState).orElse(null);
         boolean waits = present == ReplicaState.REPLICA_STATE_JOINING;
         if (present != null && !waits && present != ReplicaState.REPLICA_STATE_DAMAGED) {
-            if (group.shards().filter(shards -> !shards.hasEnough()).isPresent()) {
-                throw unsafe(node + " has a leftover replica whose shards may be needed: choose another node");
-            }
-            steps.add(new Remove(group.id(), target.address(), group.members(), false, WHY));
+            steps.add(MembershipPlanner.clear(group, target, WHY));
         }
         if (!waits) {
             steps.add(new Prepare(group.id(), target.address(), group.predecessors(), WHY));
@@ -143,7 +139,7 @@ public final class ManualChanges {
 
     /** An owner that answers must have been replaced by its successor, and one that does not must leave enough shards. */
     private void checkShardsWithout(GroupShards shards, String id) {
-        if (!shards.isOwner(id)) {
+        if (!shards.isOwner(id) && shards.hasEnough()) {
             return;
         }
         if (cluster.node(id).isEmpty()

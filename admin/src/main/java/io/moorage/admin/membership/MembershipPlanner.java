@@ -51,7 +51,7 @@ import java.util.function.Predicate;
  *   <li>The {@link ReplicaHealth#HEALTHY} members that stay are a majority of the present members. The only exception
  *       is a draining member of a group whose members are all healthy: it takes part until its successor has joined.
  *   <li>In a striped group, whose slots {@link SlotPlanner} assigns, that majority need only follow the log. But a member that answers
- *       and has its data leaves only when no shard is missing without it, and a silent one only when k slots are complete.
+ *       and has its data leaves only when no shard is missing without it, and no shards are deleted while any is missing.
  *   <li>Only groups with a leader are planned for; nothing can be changed in the others.
  * </ul>
  */
@@ -116,7 +116,8 @@ public final class MembershipPlanner {
             blocked = blocked.or(() -> step);
         }
         // Leftover replicas wait until the group has all its members, unless that is blocked.
-        Optional<MembershipStep> missing = addIfShort(group);
+        Optional<MembershipStep> missing =
+                addIfShort(group).or(() -> slotsOf(group).flatMap(SlotPlanner::waitForOwners));
         Optional<MembershipStep> rest = isPossible(missing)
                 ? missing
                 : removeLeftover(group).or(() -> missing).or(() -> moveLeaderIfUnfit(group));
@@ -137,9 +138,11 @@ public final class MembershipPlanner {
         }
         String why = "it has " + group.members().size() + " members and needs " + group.replicationFactor();
         GroupShards shards = slots.shards();
-        Predicate<String> isUseless = id -> shards.isOwner(id)
-                ? isSilent(id) && shards.hasEnough()
-                : !group.is(ReplicaHealth.HEALTHY, id) && (isSilent(id) || isFull(id) || isDraining(id));
+        Predicate<String> isUseless = id -> isSilent(id)
+                || !shards.isOwner(id)
+                        && !group.is(ReplicaHealth.HEALTHY, id)
+                        && (isFull(id) || isDraining(id))
+                        && shards.hasEnough();
         return slots.replacedOwner()
                 .or(() -> group.memberIds().stream().filter(isUseless).findFirst())
                 .filter(id -> isSafeWithout(group, id))
@@ -209,7 +212,7 @@ public final class MembershipPlanner {
                     group.id(), why + "; its replica is replaced when a majority of the others is healthy"));
         }
         Optional<String> lack = group.shards()
-                .filter(shards -> !isSilent(old.getNodeId()) || !shards.hasEnough())
+                .filter(shards -> !isSilent(old.getNodeId()) && !shards.areCompleteBeside(old.getNodeId()))
                 .flatMap(GroupShards::problem);
         if (lack.isPresent()) {
             return Optional.of(new Blocked(group.id(), why + "; it keeps its shards while only " + lack.get()));
@@ -291,21 +294,20 @@ public final class MembershipPlanner {
                         .anyMatch(id -> !id.equals(nodeId) && !group.is(ReplicaHealth.UP_TO_DATE, id));
     }
 
-    /** Adds a member to a group that has too few: a node that already has an empty replica, or else the best one. */
+    /**
+     * Adds a member to a group that has too few: a node that already has an empty replica, or else the best one. A striped group that
+     * lacks too many shards takes the owner of a slot back even if it has all members.
+     */
     private Optional<MembershipStep> addIfShort(GroupSnapshot group) {
         int replicas = policy.replicas().applyAsInt(group.id());
-        if (group.members().size() >= replicas) {
+        Optional<NodeReport> owner = slotsOf(group).flatMap(SlotPlanner::returningOwner);
+        boolean isShort = group.members().size() < replicas;
+        if (!isShort && (owner.isEmpty() || group.shards().orElseThrow().hasEnough())) {
             return Optional.empty();
         }
-        String why = "it has " + group.members().size() + " of " + replicas + " members";
-        Optional<NodeReport> owner = returningOwner(group);
-        if (owner.isEmpty() && slotsOf(group).filter(SlotPlanner::needsOwners).isPresent()) {
-            return Optional.of(new Blocked(
-                    group.id(),
-                    why
-                            + ", too few to decode its data; bring back the disks of other members, or delete the files that"
-                            + " `moorage fsck` names"));
-        }
+        String why = isShort
+                ? "it has " + group.members().size() + " of " + replicas + " members"
+                : "it needs the shards of " + idOf(owner.orElseThrow());
         Optional<NodeInfo> prepared = owner.map(List::of).orElse(cluster.nodes()).stream()
                 .flatMap(node -> node.info().stream())
                 .filter(node -> isWaiting(group, node.getId()) && (owner.isPresent() || !isDraining(node.getId())))
@@ -314,7 +316,8 @@ public final class MembershipPlanner {
             return owner.or(() -> nodeForReplica(group)).map(node -> prepare(group, node, why));
         }
         // Members of a striped group heal side by side, so that it lacks shards for the shortest time.
-        if (!group.areAll(group.code().isPresent() ? ReplicaHealth.FOLLOWING : ReplicaHealth.HEALTHY)) {
+        if (owner.isEmpty()
+                && !group.areAll(group.code().isPresent() ? ReplicaHealth.FOLLOWING : ReplicaHealth.HEALTHY)) {
             return Optional.of(new Blocked(group.id(), why + "; another one joins when the present ones are healthy"));
         }
         boolean hasPreferredLeader = group.members().stream().anyMatch(member -> member.getPriority() > 0);
@@ -323,26 +326,17 @@ public final class MembershipPlanner {
         return Optional.of(new Reconfigure(group.id(), group.memberIds(), members, why));
     }
 
-    /** Returns a node that has left a striped group with its slot and its shards: after a recovery, or with a damaged log. */
-    private Optional<NodeReport> returningOwner(GroupSnapshot group) {
-        return group.shards().stream()
-                .filter(shards -> !shards.isEmpty())
-                .flatMap(shards -> shards.slots().stream())
-                .filter(slot -> !group.memberIds().contains(slot.getOwner()))
-                .flatMap(slot -> cluster.node(slot.getOwner()).stream())
-                .filter(node -> !mustBeRemovedFirst(group, node))
-                .findFirst();
+    private MembershipStep prepare(GroupSnapshot group, NodeReport node, String why) {
+        return mustBeRemovedFirst(group, node)
+                ? clear(group, node, idOf(node) + " is to join the group, and has a leftover replica of it")
+                : new Prepare(group.id(), node.address(), group.predecessors(), why);
     }
 
-    private MembershipStep prepare(GroupSnapshot group, NodeReport node, String why) {
-        if (mustBeRemovedFirst(group, node)
-                && group.shards().filter(shards -> !shards.hasEnough()).isPresent()) {
-            return new Blocked(
-                    group.id(), why + "; " + idOf(node) + " joins when its former shards are not needed any more");
-        }
-        return mustBeRemovedFirst(group, node)
-                ? remove(group, node, idOf(node) + " is to join the group, and has a leftover replica of it")
-                : new Prepare(group.id(), node.address(), group.predecessors(), why);
+    /** Returns the step after which a node with a leftover replica can get a new one. */
+    static MembershipStep clear(GroupSnapshot group, NodeReport node, String why) {
+        return group.code().isPresent()
+                ? new MembershipStep.DropLog(group.id(), node.address(), group.members(), why)
+                : remove(group, node, why);
     }
 
     /**

@@ -102,6 +102,23 @@ public sealed interface MembershipStep {
         }
     }
 
+    /**
+     * Clears a former member's replica of a striped group for {@link Prepare}. Its shards stay.
+     *
+     * @param members the present members as the group's leader reports them
+     */
+    record DropLog(GroupId group, String nodeAddress, List<Member> members, String reason) implements MembershipStep {
+        @Override
+        public String what() {
+            return "the replica on " + nodeAddress + " gives up its log and keeps its shards";
+        }
+
+        @Override
+        public void execute(ClusterAdmin admin) {
+            admin.dropLog(nodeAddress, group, members);
+        }
+    }
+
     /** Stores the number of copies of a group, or who has which slot of a striped one. */
     record StoreRedundancy(GroupId group, Redundancy expected, Redundancy next, String reason)
             implements MembershipStep {

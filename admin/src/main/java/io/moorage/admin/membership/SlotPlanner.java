@@ -4,12 +4,12 @@ import io.moorage.admin.membership.MembershipStep.StoreRedundancy;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Redundancy;
 import io.moorage.protocol.v1.Slot;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -20,17 +20,34 @@ import org.jspecify.annotations.NullMarked;
  * Gives the slots of a striped group to its members. {@link MembershipPlanner} adds and removes these. Pure.
  *
  * <pre>
- *   lost member:     it leaves -> a new one joins -> inherits the slot -> rebuilds the shards from k others
+ *   lost member:     it leaves -> a new one joins -> becomes the successor -> rebuilds the shards from k others -> owns the slot
  *   planned move:    a new one joins -> becomes the successor -> copies the shards -> the owner leaves -> the successor owns the slot
  * </pre>
  *
- * <p>While fewer than k owners are members, no slot of a group with data changes hands: only the owners' disks can bring it back.
+ * <p>An owner keeps its slot until its successor has all shards, also if it has left the group. So its disk can come back at any time.
  */
 @NullMarked
 record SlotPlanner(GroupShards shards, ClusterSnapshot cluster) {
-    /** Whether the group waits for owners of slots, and takes no other members. */
-    boolean needsOwners() {
-        return !shards.isEmpty() && shards.countOwned() < shards.code().data();
+    /** Returns a node that answers, and has left the group with its slot: after a silence, a recovery, or with a damaged log. */
+    Optional<NodeReport> returningOwner() {
+        return slotsWhere(slot -> !shards.isEmpty() && !isMember(slot.getOwner()))
+                .flatMap(i -> cluster.node(ownerOf(i)).stream())
+                .findFirst();
+    }
+
+    /** Empty unless too few owners are members to rebuild the shards of the others. */
+    Optional<MembershipStep> waitForOwners() {
+        long owners = slotsWhere(slot -> isMember(slot.getOwner())).count();
+        return shards.isEmpty() || owners >= shards.code().data()
+                ? Optional.empty()
+                : Optional.of(new MembershipStep.Blocked(
+                        shards.group().id(),
+                        owners + " members have their shards, too few to decode its data; bring back the disks of other"
+                                + " members, or delete the files that `moorage fsck` names"));
+    }
+
+    private boolean isMember(String nodeId) {
+        return shards.group().memberIds().contains(nodeId);
     }
 
     /**
@@ -39,36 +56,35 @@ record SlotPlanner(GroupShards shards, ClusterSnapshot cluster) {
      * @param leavesFirst orders the owners by which of them should give its slot to a surplus member
      */
     Optional<MembershipStep> next(Comparator<String> leavesFirst) {
-        GroupSnapshot group = shards.group();
         if (shards.slots().isEmpty()) {
             return first();
         }
-        List<String> members = group.memberIds();
         for (int i = 0; i < shards.slots().size(); i++) {
             Slot slot = shards.slots().get(i);
             String successor = slot.getSuccessor();
-            if (!successor.isEmpty() && !members.contains(successor)) {
+            if (!successor.isEmpty() && !isMember(successor)) {
                 return assign(i, slot.getOwner(), "", successor + " has left before it took over slot " + i);
             }
-            if (!successor.isEmpty() && !members.contains(slot.getOwner())) {
+            if (shards.has(successor, i) && !isMember(slot.getOwner())) {
                 return assign(i, successor, "", successor + " takes over slot " + i + " from " + slot.getOwner());
             }
         }
-        Optional<String> spare = members.stream()
+        Optional<String> spare = shards.group().memberIds().stream()
                 .filter(id -> !shards.isOwner(id) && !standsInForOwner(id))
                 .min(Comparator.comparing(this::isSuccessor));
-        if (spare.isEmpty() || needsOwners()) {
+        if (spare.isEmpty()) {
             return Optional.empty();
         }
-        // An owner that answers may join again, and needs its own slot then.
-        Optional<Integer> vacant = slotsWhere(slot -> !members.contains(slot.getOwner()))
+        // An owner that answers may join again with its shards.
+        Optional<Integer> vacant = slotsWhere(slot ->
+                        !isMember(slot.getOwner()) && slot.getSuccessor().isEmpty())
                 .min(Comparator.comparing(i -> cluster.node(ownerOf(i)).isPresent()));
         if (vacant.isPresent()) {
             return assign(
                     vacant.get(),
+                    ownerOf(vacant.get()),
                     spare.get(),
-                    "",
-                    spare.get() + " inherits slot " + vacant.get() + " from " + ownerOf(vacant.get()));
+                    spare.get() + " is to rebuild slot " + vacant.get() + " of " + ownerOf(vacant.get()));
         }
         if (slotsWhere(slot -> !slot.getSuccessor().isEmpty()).findAny().isPresent()) {
             return Optional.empty();
@@ -108,6 +124,7 @@ record SlotPlanner(GroupShards shards, ClusterSnapshot cluster) {
                 .filter(i -> shards.has(shards.slots().get(i).getSuccessor(), i))
                 .filter(i -> shards.areAllComplete() || !shards.has(ownerOf(i), i))
                 .mapToObj(this::ownerOf)
+                .filter(this::isMember)
                 .findFirst();
     }
 
@@ -130,12 +147,12 @@ record SlotPlanner(GroupShards shards, ClusterSnapshot cluster) {
                 .boxed();
     }
 
-    /** A successor that inherits another slot gives up its first. */
+    /** A successor that gets another slot gives up its first. */
     private Optional<MembershipStep> assign(int slot, String owner, String successor, String why) {
         Redundancy present = shards.group().description().getRedundancy();
         Redundancy.Builder next = present.toBuilder();
         next.getSlotsBuilderList().stream()
-                .filter(each -> each.getSuccessor().equals(owner))
+                .filter(each -> each.getSuccessor().equals(successor))
                 .forEach(Slot.Builder::clearSuccessor);
         next.setSlots(slot, Slot.newBuilder().setOwner(owner).setSuccessor(successor));
         return Optional.of(new StoreRedundancy(shards.group().id(), present, next.build(), why));

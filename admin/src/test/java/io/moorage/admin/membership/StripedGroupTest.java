@@ -82,15 +82,44 @@ class StripedGroupTest {
         assertThat(model.plan()).singleElement().isInstanceOf(Blocked.class);
     }
 
-    @Test
-    void withTooFewOwnersNoSlotChangesHands() {
-        Model model = new Model(new ErasureCode(4, 2), 9, 1);
-        model.members.retainAll(List.of("n0.0", "n1.0", "n2.0"));
-        model.nodes.subList(3, 6).forEach(node -> node.isUp = false);
+    @ParameterizedTest
+    @CsvSource({"4+2, 7", "4+2, 9", "4+1, 6", "5+2, 8"})
+    void anOwnerThatWasReplacedBringsItsShardsBackWhenTooManyAreLost(String code, int nodes) {
+        Model model = new Model(ErasureCode.parse(code).orElseThrow(), nodes, 1);
+        Node away = model.nodes.get(1);
+        away.isUp = false;
+        away.isSilent = true;
+        while (model.redundancy.getSlots(1).getSuccessor().isEmpty()) {
+            model.execute(model.plan().get(0));
+        }
+        for (Node wiped : model.nodes.subList(2, 2 + model.code.parity())) {
+            wiped.incarnation++;
+            model.delete(wiped);
+        }
+        IntStream.range(0, 50).forEach(step -> model.step());
+
         assertThat(model.plan())
                 .singleElement()
                 .satisfies(step -> assertThat(step.reason()).contains("too few to decode"));
         assertThat(model.group().hasHealthyMajority()).isFalse();
+
+        away.isUp = true;
+        model.settle();
+
+        assertThat(model.group().problem(model.code.width())).isEmpty();
+        assertThat(model.members).hasSize(model.code.width());
+    }
+
+    @Test
+    void aMemberWhoseReplicaHasFailedCanBeDrained() {
+        Model model = new Model(new ErasureCode(4, 2), 7, 1);
+        model.nodes.get(1).hasFailed = true;
+        model.draining.add("n1");
+
+        model.settle();
+
+        assertThat(model.members).doesNotContain("n1.0");
+        assertThat(model.readableSlots()).isEqualTo(6);
     }
 
     private static final class Node {
@@ -101,6 +130,7 @@ class StripedGroupTest {
         boolean hasReplica;
         boolean wasMember;
         boolean isDamaged;
+        boolean hasFailed;
 
         /** The slot whose shards it has; -1 for none. */
         int shards = -1;
@@ -150,7 +180,7 @@ class StripedGroupTest {
         }
 
         boolean votes(Node node) {
-            return node.isUp && !node.isDamaged && members.contains(node.id());
+            return node.isUp && !node.isDamaged && !node.hasFailed && members.contains(node.id());
         }
 
         long readableSlots() {
@@ -226,8 +256,11 @@ class StripedGroupTest {
                 node.wasMember = false;
                 node.isDamaged = false;
             } else if (step instanceof Remove remove) {
-                assertThat(readableSlots()).isGreaterThanOrEqualTo(code.data());
+                assertThat(readableSlots()).isEqualTo(code.width());
                 delete(at(remove.nodeAddress()));
+            } else if (step instanceof MembershipStep.DropLog drop) {
+                assertThat(members).doesNotContain(at(drop.nodeAddress()).id());
+                at(drop.nodeAddress()).isDamaged = true;
             } else if (step instanceof Reconfigure change) {
                 assertThat(change.expected()).containsExactlyInAnyOrderElementsOf(members);
                 members.clear();

@@ -2,6 +2,7 @@ package io.moorage.client.cluster;
 
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
@@ -189,7 +190,8 @@ public final class ClusterSnapshot {
      * @param wanted how many it should have. Members for which the cluster has no nodes are not missed
      */
     public Optional<String> missingMembers(GroupId id, int wanted) {
-        int possible = Math.min(wanted, nodes.size() - 1 + nodes.size() % 2);
+        int possible =
+                Math.min(wanted, ErasureCode.of(id).isPresent() ? nodes.size() : nodes.size() - 1 + nodes.size() % 2);
         return group(id)
                 .map(group -> group.members().size())
                 .filter(members -> members > 0 && members < possible)

@@ -54,11 +54,12 @@ public record GroupShards(GroupSnapshot group, ErasureCode code) {
         return group.leader().filter(leader -> leader.getExtentOwners() == 0).isPresent();
     }
 
-    /** Returns how many slots have their owner among the members. */
-    public int countOwned() {
-        return (int) slots().stream()
-                .filter(slot -> group.memberIds().contains(slot.getOwner()))
-                .count();
+    /** Whether all slots are complete, except perhaps one that this node owns or is to take over. */
+    public boolean areCompleteBeside(String nodeId) {
+        return IntStream.range(0, slots().size())
+                .allMatch(i -> isComplete(i)
+                        || slots().get(i).getOwner().equals(nodeId)
+                        || slots().get(i).getSuccessor().equals(nodeId));
     }
 
     /** Whether a node owns a slot. It need not be a member. */

@@ -171,6 +171,16 @@ public final class ClusterAdmin {
         call(nodeAddress, CHANGE_TIMEOUT, stub -> stub.removeGroup(request));
     }
 
+    /** Like {@link #removeGroup}, but the node keeps its shards of a striped group for its next replica. */
+    public void dropLog(String nodeAddress, GroupId group, List<Member> members) {
+        RemoveGroupRequest request = RemoveGroupRequest.newBuilder()
+                .setGroupId(group.toBytes())
+                .addAllMembers(members)
+                .setKeepShards(true)
+                .build();
+        call(nodeAddress, CHANGE_TIMEOUT, stub -> stub.removeGroup(request));
+    }
+
     /** Changes a group's members by its leader, if the present members are the expected ones. */
     public void reconfigure(GroupId group, List<String> expectedNodeIds, List<Member> members) {
         ReconfigureGroupRequest request = ReconfigureGroupRequest.newBuilder()

@@ -31,7 +31,6 @@ import io.moorage.protocol.v1.PendingRelease;
 import io.moorage.protocol.v1.PlanTiersRequest;
 import io.moorage.protocol.v1.PlanTiersResponse;
 import io.moorage.protocol.v1.ReplicaInfo;
-import io.moorage.protocol.v1.Slot;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
 import java.time.Duration;
@@ -195,9 +194,9 @@ public final class ExtentCalls {
     public List<Extent> lackingShards(GroupShards shards, long owner, List<Extent> extents) {
         Multiset<Extent> lacking = HashMultiset.create();
         int spare = -shards.code().data();
-        for (Slot slot : shards.slots()) {
+        for (String address : shards.addresses()) {
             Optional<Member> member = shards.group().members().stream()
-                    .filter(each -> each.getNodeId().equals(slot.getOwner()))
+                    .filter(each -> each.getServiceAddress().equals(address))
                     .filter(each -> shards.group()
                             .replica(each.getNodeId())
                             .filter(ReplicaInfo::hasSlot)

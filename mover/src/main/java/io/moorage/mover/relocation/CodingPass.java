@@ -34,6 +34,9 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class CodingPass {
+    /** Shards take space before the copies are freed. Lower than for other moves, because coding makes room in the end. */
+    private static final int MIN_FREE_PERCENT = 5;
+
     private final MoorageClient client;
     private final GroupId home;
     private final ExtentScan scan;
@@ -51,7 +54,7 @@ public final class CodingPass {
     /** Returns the striped group that should get the next extents; empty if none can store all shards now. */
     public static Optional<GroupSnapshot> target(ClusterSnapshot cluster, ErasureCode code) {
         return cluster.ledGroups().stream()
-                .filter(group -> group.canStoreShards(code))
+                .filter(group -> group.canStoreShards(code) && group.freePercent() >= MIN_FREE_PERCENT)
                 .max(Comparator.comparingInt(GroupSnapshot::freePercent)
                         .thenComparingLong(group -> -group.description().getStoredBytes()));
     }

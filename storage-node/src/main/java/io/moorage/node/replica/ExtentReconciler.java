@@ -17,6 +17,7 @@ import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.stripe.MemberShards;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.Slot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -29,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -348,7 +350,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
         if (outcome == Outcome.COPIED && present == share) {
             missing.remove(download.extent());
             repaired.incrementAndGet();
-        } else if (outcome == Outcome.NOWHERE && mayBeAbandoned(extent)) {
+        } else if (outcome == Outcome.NOWHERE && !mayHaveLostShards(present) && mayBeAbandoned(extent)) {
             missing.abandoned(extent);
         }
     }
@@ -374,6 +376,20 @@ final class ExtentReconciler implements DownloadPool.Queue {
                 .setIdLow(extent.idLow())
                 .build();
         return download.from(new ExtentCopy(extent, GroupId.bytes(group), id, addresses));
+    }
+
+    /** Whether so many owners of other slots have left that an extent may lack too many shards although it once had all. */
+    private boolean mayHaveLostShards(Share present) {
+        if (present.code() == null) {
+            return false;
+        }
+        List<String> others = members.get().stream().map(Member::getNodeId).toList();
+        List<Slot> slots = store.get().redundancy().getSlotsList();
+        return IntStream.range(0, slots.size())
+                        .filter(i -> i != present.slot()
+                                && !others.contains(slots.get(i).getOwner()))
+                        .count()
+                >= present.code().parity();
     }
 
     /**

@@ -164,9 +164,12 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
     @Override
     public void removeGroup(RemoveGroupRequest request, StreamObserver<RemoveGroupResponse> observer) {
         GrpcCalls.answer(executor, observer, () -> {
-            raft.membership()
-                    .removeGroup(
-                            GrpcCalls.groupId(request.getGroupId()), request.getMembersList(), request.getIfEmpty());
+            UUID group = GrpcCalls.groupId(request.getGroupId());
+            if (request.getKeepShards()) {
+                raft.membership().dropLog(group, request.getMembersList());
+            } else {
+                raft.membership().removeGroup(group, request.getMembersList(), request.getIfEmpty());
+            }
             return RemoveGroupResponse.getDefaultInstance();
         });
     }

@@ -177,6 +177,14 @@ public final class GroupMembership {
         LOG.info("group {}: deleted this node's replica", group);
     }
 
+    /** Like {@link #removeGroup}, but leaves a damaged replica, which {@link #createGroup} replaces without deleting its shards. */
+    public synchronized void dropLog(UUID group, List<Member> members) throws IOException {
+        if (groups.contains(group) || stopped.containsUndamaged(group)) {
+            majority.requireMajorityWithout(group, members, groups.nodeId());
+            stopped.dropLog(group);
+        }
+    }
+
     private void removeLastMember(UUID group) throws IOException {
         ReplicaStatus status = groups.status(group);
         if (!status.isLeader() || status.members().size() != 1) {

@@ -188,6 +188,15 @@ public final class StoppedReplicas {
                         Cause.DAMAGED, "its data is damaged, and its log was moved to " + quarantine + ": " + reason));
     }
 
+    /** Stops the replica of a former member, and sets its log aside. */
+    synchronized void dropLog(UUID group) throws IOException {
+        checkNotRewriting(group);
+        String reason = "it has left the group, and keeps its shards until it joins again";
+        suspend(group, Cause.FAILED, reason);
+        inspection.quarantine(group);
+        stopped.put(group, Stopped.now(Cause.DAMAGED, reason));
+    }
+
     /** Opens the replicas that were stopped for lack of space, if their back-off has passed. To be called when there is space. */
     public synchronized void reopen() {
         stopped.forEach((group, replica) -> {
