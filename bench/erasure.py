@@ -23,7 +23,6 @@ from comparison.coded import (
     Objects,
     SixDrives,
     SixNodes,
-    SixServers,
     allocated_bytes,
     await_condition,
     time_healing,
@@ -95,23 +94,19 @@ def measure_coded(work: Path, figures: Figures, options: argparse.Namespace) -> 
             return
         code_all(cluster, coded)
         cluster.await_only_shards()
-        peers: dict[str, SixDrives] = {}
-        for name, kind in (("one process", SixDrives), ("six processes", SixServers)):
-            port = options.port_base + PORTS_PER_STORE * (1 + len(peers))
-            peers[name] = kind(work / kind.__name__, port, options.tools)
-            running.callback(peers[name].stop)
-            peers[name].fill(options.objects)
-            peers[name].stop()
+        minio = SixDrives(work / "minio", options.port_base + PORTS_PER_STORE, options.tools)
+        running.callback(minio.stop)
+        minio.fill(options.objects)
+        minio.stop()
         for _ in range(options.turns):
             healing = time_healing(cluster)
             figures["healing shards, MiB/s"].append(healing.mib_per_second)
             figures["healing shards, ms of CPU for each MiB"].append(healing.cpu_ms_per_mib)
             figures["healing shards, resident MiB of the node"].append(healing.resident_mib)
-            for name, peer in peers.items():
-                other = time_healing(peer)
-                peer.stop()
-                print(f"healing shards: {healing}; MinIO as {name}: {other}", file=sys.stderr)
-                figures[f"healing shards / MinIO as {name}"].append(healing.mib_per_second / other.mib_per_second)
+            other = time_healing(minio)
+            minio.stop()
+            print(f"healing shards: {healing}; MinIO: {other}", file=sys.stderr)
+            figures["healing shards / MinIO"].append(healing.mib_per_second / other.mib_per_second)
         coded.get(verify=True)
 
 
@@ -144,7 +139,7 @@ def main() -> int:
     add("--turns", type=number(int, 1, 100), default=3, help="(default: %(default)s)")
     add("--moorage", type=launcher, default=str(CHECKOUT), metavar="PATH", help="installation (default: this checkout)")
     add("--other", type=launcher, metavar="PATH", help="a second installation, for the part copies")
-    add("--port-base", type=number(int, 1024, 32000), default=26000, help="first of 300 ports (default: %(default)s)")
+    add("--port-base", type=number(int, 1024, 32000), default=26000, help="first of 200 ports (default: %(default)s)")
     options = parser.parse_args()
     if "copies" in options.parts and not options.other:
         parser.error("the part copies needs --other")

@@ -201,33 +201,12 @@ class SixDrives(Minio):
         size = self.healed_bytes()
         self.stop()
         shutil.rmtree(self.directory / "drive5")
-        self.restart()
-        return size
-
-    def restart(self) -> None:
         drives = f"{self.directory}/{self.drives}"
         self.spawn("minio", self.program, "server", "--quiet", "--address", self.address(0), drives)
+        return size
 
     def healer_resident_bytes(self) -> int:
         return self.resident_bytes()
-
-
-class SixServers(SixDrives):
-    """Heals as six processes with a drive each and TLS between them, as Moorage does. One process fills the drives."""
-
-    def restart(self) -> None:
-        certificates = self.directory / "certs"
-        if not certificates.exists():
-            (certificates / "CAs").mkdir(parents=True)
-            subject = ("-subj", "/CN=minio", "-addext", f"subjectAltName=IP:{HOST}")
-            files = ("-keyout", str(certificates / "private.key"), "-out", str(certificates / "public.crt"))
-            self.run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", *subject, *files)
-            shutil.copy(certificates / "public.crt", certificates / "CAs")
-        drives = [f"https://{self.address(index)}{self.directory}/drive{index}" for index in range(6)]
-        self.pids.clear()
-        for index in range(6):
-            options = ("--quiet", "--certs-dir", str(certificates), "--address", self.address(index))
-            self.spawn(f"minio-{index}", self.program, "server", *options, *drives)
 
 
 @dataclass(frozen=True)
