@@ -1,7 +1,5 @@
 package io.moorage.it;
 
-import io.moorage.admin.membership.ManualChanges;
-
 import static io.moorage.testkit.TestFiles.get;
 import static io.moorage.testkit.TestFiles.put;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -12,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.moorage.admin.audit.ExtentAudit;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.membership.GroupRecovery;
+import io.moorage.admin.membership.ManualChanges;
 import io.moorage.admin.placement.CodedSpace;
 import io.moorage.admin.placement.MisplacedExtents;
 import io.moorage.admin.placement.SpaceBalance;

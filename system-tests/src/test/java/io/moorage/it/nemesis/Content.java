@@ -60,7 +60,8 @@ record Content(long number, int size) {
                 .filter(c -> Arrays.equals(c.bytes(), bytes))
                 .isPresent();
         if (!whole) {
-            torn.accept(name);
+            torn.accept(name + " (" + bytes.length + " bytes, the first difference at "
+                    + content.map(c -> Arrays.mismatch(c.bytes(), bytes)).orElse(0) + ")");
         }
         return name;
     }
