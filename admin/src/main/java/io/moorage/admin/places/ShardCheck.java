@@ -9,11 +9,11 @@ import io.moorage.protocol.stripe.MemberShards;
 import io.moorage.protocol.stripe.ShardEncoder;
 import io.moorage.protocol.stripe.Shards;
 import io.moorage.protocol.stripe.StripeRead;
+import io.moorage.protocol.stripe.StripeRead.Patience;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -26,8 +26,6 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record ShardCheck(MoorageClient client, GroupShards shards, long owner) {
     private static final int SHARD_WINDOW_BYTES = 1 << 20;
-    private static final StripeRead.Patience PATIENCE =
-            new StripeRead.Patience(Duration.ofSeconds(2), Duration.ofSeconds(15));
 
     /** Takes id, stored_length and crc32c. Throws an IOException if a shard cannot be read. */
     boolean areRight(Extent extent) throws IOException {
@@ -48,7 +46,7 @@ record ShardCheck(MoorageClient client, GroupShards shards, long owner) {
                     .setOffset(at)
                     .setLength(Math.min(window, length - at))
                     .build();
-            try (StripeRead read = new StripeRead(code, range, members(addresses), PATIENCE)) {
+            try (StripeRead read = new StripeRead(code, range, members(addresses), Patience.BACKGROUND)) {
                 read.transferTo(bytes -> {
                     for (ByteSink sink : sinks) {
                         sink.accept(bytes.duplicate());
@@ -76,7 +74,8 @@ record ShardCheck(MoorageClient client, GroupShards shards, long owner) {
                     .build();
             try (BulkRead read = members(shards.addresses()).read(slot, range)) {
                 for (int left = range.getLength(); left > 0; ) {
-                    ByteBuffer bytes = read.next(left, PATIENCE.silence().toMillis());
+                    ByteBuffer bytes =
+                            read.next(left, Patience.BACKGROUND.silence().toMillis());
                     left -= bytes.remaining();
                     crc.update(bytes);
                 }

@@ -37,7 +37,10 @@ public final class StripeRead implements AutoCloseable {
      * @param lag how long a read waits in all for a shard while others have delivered, if another shard can replace it
      * @param silence how long it waits for one message of a shard that is needed
      */
-    public record Patience(Duration lag, Duration silence) {}
+    public record Patience(Duration lag, Duration silence) {
+        /** For healing and coding, which no user waits for. */
+        public static final Patience BACKGROUND = new Patience(Duration.ofSeconds(2), Duration.ofSeconds(15));
+    }
 
     /** Fewer than k shards deliver. */
     public static final class TooFewShardsException extends IOException {

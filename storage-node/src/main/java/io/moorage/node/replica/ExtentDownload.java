@@ -17,13 +17,13 @@ import io.moorage.protocol.stripe.MemberShards;
 import io.moorage.protocol.stripe.ShardEncoder;
 import io.moorage.protocol.stripe.Shards;
 import io.moorage.protocol.stripe.StripeRead;
+import io.moorage.protocol.stripe.StripeRead.Patience;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -55,9 +55,6 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
 
     /** Writes are direct, so each one waits for the disk. */
     private static final int WRITE_BYTES = 1 << 20;
-
-    private static final StripeRead.Patience PATIENCE =
-            new StripeRead.Patience(Duration.ofSeconds(2), Duration.ofSeconds(15));
 
     enum Outcome {
         COPIED,
@@ -188,7 +185,7 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
             @Override
             public void transferTo(ByteSink out) throws IOException {
                 for (int left = ranges.stream().mapToInt(Extent::getLength).sum(); left > 0; ) {
-                    if (!call.await(PATIENCE.silence().toNanos())) {
+                    if (!call.await(Patience.BACKGROUND.silence().toNanos())) {
                         peers.bulk(address).noteSlow();
                         throw new BulkRead.Failure("is too slow", null);
                     }
@@ -207,7 +204,7 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
     }
 
     private static Window stripeWindow(ErasureCode code, Shards shards, Extent range) {
-        StripeRead read = new StripeRead(code, range, shards, PATIENCE);
+        StripeRead read = new StripeRead(code, range, shards, Patience.BACKGROUND);
         return new Window() {
             @Override
             public void transferTo(ByteSink out) throws IOException {
