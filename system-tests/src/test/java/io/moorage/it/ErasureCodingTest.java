@@ -371,7 +371,7 @@ class ErasureCodingTest {
         wipeAndStart(1);
         healer = new Healer(client);
 
-        // Two successors look for shards that nobody has. They must not take them for those of an abandoned copy.
+        // Neither successor can rebuild its shard. Both must keep reporting it as missing.
         await().atMost(TIMEOUT)
                 .during(Duration.ofSeconds(3))
                 .until(() -> group(striped).replicas().values().stream()

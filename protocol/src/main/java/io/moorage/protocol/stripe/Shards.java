@@ -20,7 +20,7 @@ public interface Shards {
 
     Outlook outlook(int slot);
 
-    /** Requests a range of a shard, which is named by its own id. */
+    /** Requests a range of a shard. {@code range} has the shard's id, see {@link ErasureCode#shardIdLow}. */
     BulkRead read(int slot, Extent range);
 
     /** Tells that a slot has been too slow, so that the next reads can avoid it. */

@@ -18,7 +18,7 @@ class DownloadPoolTest {
     private int mostRunning;
     private final DownloadPool pool = new DownloadPool(threads::add, () -> hasRoom, () -> nowNanos);
 
-    /** Each download starts the waiting threads before it ends, as if it were slow. */
+    /** Simulates concurrent downloads: each one runs the queued worker threads before it returns. */
     private DownloadPool.Queue queue(String name, int count) {
         int[] left = {count};
         return () -> left[0]-- <= 0
