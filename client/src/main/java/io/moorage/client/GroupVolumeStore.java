@@ -233,20 +233,20 @@ record GroupVolumeStore(
             return Optional.empty();
         }
         Entry entry = response.getEntry();
-        Optional<ByteString> content = response.hasContent() ? Optional.of(response.getContent()) : Optional.empty();
         Runnable release = () -> {};
         CallOptions asOf = call;
-        // A mount frees inline bytes as soon as it writes next to them.
+        List<ByteString> inlineBytes =
+                response.hasContent() ? List.of(response.getContent()) : response.getInlineBytesList();
+        // Any change of the entry frees its inline bytes at once, so those that did not come along need a pin.
         boolean needsPin = entry.getSize() > PIN_ABOVE_BYTES
-                || entry.hasPosix()
-                        && content.isEmpty()
-                        && entry.getExtentsList().stream().anyMatch(Extent::getInline);
+                || entry.getExtentsList().stream().filter(Extent::getInline).count() > inlineBytes.size();
         if (needsPin && call.asOfVersion() != 0) {
             release = tryPinState(call);
         } else if (needsPin) {
             try {
                 PinManager.Pinned pinned = pins.pin(volume, key, version, showsHidden, call);
                 entry = pinned.pin().getEntry();
+                inlineBytes = List.of();
                 release = pinned.release();
                 if (version.equals(VersionedStore.newest())) {
                     asOf = call.withAsOfVersion(pinned.pin().getPin().getVersion());
@@ -266,7 +266,7 @@ record GroupVolumeStore(
         CallOptions again = asOf;
         return Optional.of(new ContentReader(
                 entry,
-                content,
+                inlineBytes,
                 new StoredReader(volume, entry.getVersion(), directory, channels),
                 () -> locate(key, opened, version, again),
                 release));

@@ -226,7 +226,7 @@ public final class VolumeMounts {
         return new RangeRead(
                 MountResponse.newBuilder().setLength(range.getLength()).build(),
                 new ContentReader(
-                        entry, Optional.empty(), new StoredReader(volume, 0, directory, channels), relocate, () -> {}));
+                        entry, List.of(), new StoredReader(volume, 0, directory, channels), relocate, () -> {}));
     }
 
     private EntryReader reader(ReadTreeResponse answer) {

@@ -15,12 +15,14 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.rpc.ReadBudget;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.testkit.InProcessCluster;
@@ -28,6 +30,7 @@ import io.moorage.testkit.TestControlPlane;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,6 +53,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Files through the client library, against a healthy cluster of three nodes. */
 class VolumeStoreTest {
@@ -145,6 +149,31 @@ class VolumeStoreTest {
                 .untilAsserted(() -> assertThat(
                                 cluster.status("pinned").volume().getUsage().getHistoryEntries())
                         .isZero());
+    }
+
+    /** A small last part of an upload is inline too. The bytes of eight appends do not all come with the metadata. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 8})
+    void deletedFileWithInlineBytesStaysReadableForAnOpenReader(int appends) throws Exception {
+        VolumeStore volume = cluster.volume("inline-" + appends);
+        byte[] data = content(200_000 + appends * 50_000);
+        put(volume, "log", Arrays.copyOf(data, 200_000), CallOptions.DEFAULT);
+        for (int at = 200_000; at < data.length; at += 50_000) {
+            InputStream part = new ByteArrayInputStream(data, at, 50_000);
+            volume.append("log", "", Precondition.getDefaultInstance(), part, 50_000, CallOptions.DEFAULT);
+        }
+        try (EntryReader reader = volume.open("log", CallOptions.DEFAULT).orElseThrow()) {
+            assertThat(reader.entry().getExtentsList()).anyMatch(Extent::getInline);
+            volume.delete("log", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+            GroupId home = volume.volume().group();
+            long deleted =
+                    cluster.replica(cluster.leader(home), home).orElseThrow().getAppliedIndex();
+            await().until(() -> IntStream.range(0, 3)
+                    .allMatch(node -> cluster.replica(node, home).orElseThrow().getAppliedIndex() >= deleted));
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            reader.transferTo(0, data.length, out);
+            assertThat(out.toByteArray()).isEqualTo(data);
+        }
     }
 
     @Test

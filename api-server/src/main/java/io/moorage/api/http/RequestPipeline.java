@@ -248,6 +248,7 @@ public final class RequestPipeline {
     private static void answer(HttpExchange exchange, HttpError error) {
         Context context = exchange.context();
         if (context.res().isCommitted()) {
+            LOG.warn("the answer to {} was cut short: {}", exchange.operation(), error.getMessage());
             closeConnection(context);
             return;
         }

@@ -11,14 +11,16 @@ import io.moorage.protocol.v1.Extent;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Reads one entry: from the response that brought its metadata if the content came along, else from extents.
+ * Reads one entry: the inline bytes that came with its metadata, and the other extents from their places.
  *
  * <p>Extents may move to another group or get another form during a long download, and their former copies are freed 10 minutes later. If a place
  * has no good copy, the reader therefore asks the home group again where the extents are.
@@ -28,46 +30,39 @@ public final class ContentReader implements EntryReader {
     private static final int MAX_RELOCATIONS = 5;
 
     private final Entry entry;
-    private final Optional<ByteString> content;
-    private final List<ByteString> inlineBytes;
+    private final Map<Extent, ByteString> inlineBytes = new HashMap<>();
     private final StoredReader stored;
     private final ExtentDecoder decoder;
     private final Supplier<Optional<Entry>> relocate;
     private final Runnable onClose;
 
     /**
-     * @param content the entry's bytes, if they are already here
+     * @param inlineBytes of the first inline extents of the entry; the others are read from the home group
      * @param relocate reads the same version of the entry again, to learn where its extents are now
      * @param onClose releases the pin that keeps the extents readable
      */
     public ContentReader(
             Entry entry,
-            Optional<ByteString> content,
-            StoredReader stored,
-            Supplier<Optional<Entry>> relocate,
-            Runnable onClose) {
-        this(entry, content, List.of(), stored, relocate, onClose);
-    }
-
-    /** Reads a range that is not pinned. @param inlineBytes of the first inline extents of the entry */
-    public ContentReader(Entry entry, List<ByteString> inlineBytes, StoredReader stored) {
-        this(entry, Optional.empty(), inlineBytes, stored, Optional::empty, () -> {});
-    }
-
-    private ContentReader(
-            Entry entry,
-            Optional<ByteString> content,
             List<ByteString> inlineBytes,
             StoredReader stored,
             Supplier<Optional<Entry>> relocate,
             Runnable onClose) {
-        this.inlineBytes = inlineBytes;
+        Iterator<ByteString> known = inlineBytes.iterator();
+        for (Extent extent : entry.getExtentsList()) {
+            if (extent.getInline() && known.hasNext()) {
+                this.inlineBytes.put(extent, known.next());
+            }
+        }
         this.entry = entry;
-        this.content = content;
         this.stored = stored;
         this.decoder = new ExtentDecoder(stored::readCached);
         this.relocate = relocate;
         this.onClose = onClose;
+    }
+
+    /** Reads a range that is not pinned. */
+    public ContentReader(Entry entry, List<ByteString> inlineBytes, StoredReader stored) {
+        this(entry, inlineBytes, stored, Optional::empty, () -> {});
     }
 
     @Override
@@ -79,10 +74,6 @@ public final class ContentReader implements EntryReader {
     public void transferTo(long offset, long length, OutputStream out) throws IOException {
         Objects.checkFromIndexSize(offset, length, entry.getSize());
         if (length == 0) {
-            return;
-        }
-        if (content.isPresent()) {
-            content.get().substring((int) offset, (int) (offset + length)).writeTo(out);
             return;
         }
         CountingOutputStream counted = new CountingOutputStream(out);
@@ -110,10 +101,9 @@ public final class ContentReader implements EntryReader {
     private void read(Entry located, long offset, long length, OutputStream out) throws IOException {
         List<Extent> ranges = new ArrayList<>();
         InterleavingStream whole = new InterleavingStream(out);
-        Iterator<ByteString> known = inlineBytes.iterator();
         long position = 0;
         for (Extent extent : located.getExtentsList()) {
-            ByteString bytes = extent.getInline() && known.hasNext() ? known.next() : null;
+            ByteString bytes = extent.getInline() ? inlineBytes.get(extent) : null;
             long from = Math.max(offset, position);
             long to = Math.min(offset + length, position + extent.getLength());
             if (from < to && extent.getHole()) {

@@ -29,8 +29,8 @@ import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -168,7 +168,7 @@ final class EncodedCopy implements ExtentCopy {
                 .setSize(extent.getLength())
                 .addExtents(extent)
                 .build();
-        EntryReader reader = new ContentReader(entry, Optional.empty(), stored, Optional::empty, () -> {});
+        EntryReader reader = new ContentReader(entry, List.of(), stored);
         return new BodyBuffer(new RangeInputStream(reader, 0, length), length);
     }
 

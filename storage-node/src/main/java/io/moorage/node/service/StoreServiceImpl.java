@@ -23,6 +23,7 @@ import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ExportRequest;
+import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ListRequest;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ListVersionsRequest;
@@ -61,6 +62,8 @@ import java.util.stream.Stream;
  * lease, EVENTUAL reads any replica that has applied {@code min_version}. Thread-safe.
  */
 public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBase {
+    private static final int MAX_STAT_INLINE_BYTES = 256 << 10;
+
     private final RaftHost raft;
     private final DiskSpace space;
     private final Executor reads;
@@ -232,10 +235,26 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                     view.inline(request.getVolumeId(), entry.getExtents(0)).ifPresent(response::setContent);
                 } else if (entry.getExtentsCount() == 0) {
                     response.setContent(ByteString.EMPTY);
+                } else if (!request.getMetadataOnly()) {
+                    addInlineBytes(view, request.getVolumeId(), response);
                 }
             });
             return Answer.newBuilder().setStat(response);
         });
+    }
+
+    private static void addInlineBytes(StoreView view, long volume, StatResponse.Builder response) {
+        int room = MAX_STAT_INLINE_BYTES;
+        for (Extent extent : response.getEntry().getExtentsList()) {
+            if (extent.getInline()) {
+                room -= extent.getLength();
+                Optional<ByteString> bytes = room < 0 ? Optional.empty() : view.inline(volume, extent);
+                if (bytes.isEmpty()) {
+                    return;
+                }
+                response.addInlineBytes(bytes.get());
+            }
+        }
     }
 
     private CompletableFuture<Answer.Builder> readContents(ReadContentsRequest request, long deadline) {

@@ -222,6 +222,10 @@ final class S3Workload implements Workload {
             try {
                 ResponseBytes<GetObjectResponse> object =
                         s3.getObject(b -> b.bucket(bucket).key(key), ResponseTransformer.toBytes());
+                // The JDK's URL connection reports no error if the server closes the connection inside of a body.
+                if (object.asByteArrayUnsafe().length < object.response().contentLength()) {
+                    throw SdkClientException.create("the answer was cut short");
+                }
                 String etag = object.response().eTag();
                 String content = Content.identify(
                         object.asByteArrayUnsafe(),
