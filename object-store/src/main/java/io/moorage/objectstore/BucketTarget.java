@@ -72,7 +72,7 @@ final class BucketTarget implements Target {
         location.trustManagers().ifPresent(trusted -> http.tlsTrustManagersProvider(() -> trusted));
         S3ClientBuilder builder = S3Client.builder()
                 // The URL connection client holds nothing that must be closed.
-                .httpClient(new RefusalReadingClient(http.build()))
+                .httpClient(new WholeAnswerClient(new RefusalReadingClient(http.build())))
                 .region(Region.of(location.region().orElseGet(() -> defaultRegion(location))))
                 // Follows a store that names another region for the bucket.
                 .crossRegionAccessEnabled(!isGoogle)

@@ -124,6 +124,18 @@ class ForeignStoresTest {
     }
 
     @Test
+    void answerThatIsCutShortIsNoFile() throws IOException {
+        Response cut = Response.of(200, "who").with("Content-Length", "5");
+        store.answers = request -> store.requests.size() % 2 == 1 ? cut : Response.of(200, "whole");
+        assertThat(bucket.read("config").orElseThrow()).asString().isEqualTo("whole");
+        assertThat(bucket.read("config", 0, 5)).asString().isEqualTo("whole");
+
+        store.answers = request -> cut;
+        Target google = open("gs://backups", Map.of(Credential.SERVICE_ACCOUNT_KEY, googleKey));
+        assertThatThrownBy(() -> google.read("config", 0, 5)).hasMessageContaining("cannot read config");
+    }
+
+    @Test
     void googleKeyIsExchangedAtGoogleWhateverItNames() throws IOException {
         List<String> asked = new ArrayList<>();
         MockHttpTransport tokenServer = new MockHttpTransport() {

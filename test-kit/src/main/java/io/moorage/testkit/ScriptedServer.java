@@ -121,8 +121,10 @@ public class ScriptedServer implements AutoCloseable {
         }
         ByteString body = head.method().equals("HEAD") ? ByteString.EMPTY : response.body();
         StringBuilder text = new StringBuilder("HTTP/1.1 " + response.status() + " -\r\nConnection: close\r\n");
-        response.headers().forEach((name, value) -> text.append(name + ": " + value + "\r\n"));
-        text.append("Content-Length: " + body.size() + "\r\n\r\n");
+        Map<String, String> sent = new HashMap<>(response.headers());
+        sent.putIfAbsent("Content-Length", Integer.toString(body.size()));
+        sent.forEach((name, value) -> text.append(name + ": " + value + "\r\n"));
+        text.append("\r\n");
         out.write(ByteString.copyFromUtf8(text.toString()).concat(body).toByteArray());
     }
 
