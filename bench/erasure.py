@@ -118,6 +118,7 @@ def measure_copies(work: Path, figures: Figures, options: argparse.Namespace) ->
             running.callback(cluster.stop)
             cluster.start()
             cluster.objects(BUCKET, options.objects).put()
+            cluster.await_stored(options.objects * OBJECT_BYTES)
             clusters.append(cluster)
 
         def heal(cluster: SixNodes) -> float:

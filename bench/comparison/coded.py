@@ -153,6 +153,10 @@ class SixNodes(Moorage):
         pairs = itertools.combinations([f"node-{index}" for index in range(6)], 2)
         return next(pair for pair in pairs if not any(home.issuperset(pair) for home in homes))
 
+    def await_stored(self, size: int) -> None:
+        """Waits until the status counts so many bytes, because wipe() takes the size of a disk from it."""
+        await_condition("the status", lambda: sum(g["storedBytes"] for g in self._cluster("GET", None)["status"]["groups"]) >= size)
+
     def await_only_shards(self) -> None:
         """Waits until the groups of copies hold nothing, so that a wiped node heals only shards."""
 

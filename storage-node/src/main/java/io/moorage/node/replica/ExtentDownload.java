@@ -235,12 +235,14 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
                             source.toBuilder().setOffset(at).setLength(length).build()));
                 }
                 windows.element().transferTo(bytes -> {
-                    received.update(bytes.duplicate());
+                    if (encoder != output) {
+                        received.update(bytes.duplicate());
+                    }
                     encoder.accept(bytes);
                 });
                 windows.remove().close();
             }
-            if (isExtent && (int) received.getValue() != extent.crc32c()) {
+            if (isExtent && (int) (encoder == output ? output.crc : received).getValue() != extent.crc32c()) {
                 LOG.error("the bytes that other nodes have of extent {} do not have its checksum", extent);
                 throw new IOException("the extent does not have its checksum");
             }

@@ -84,7 +84,9 @@ final class Appender extends GrpcLogAppender {
         long untilAnnouncementMs = untilAnnouncementMs();
         long now = System.nanoTime();
         hold.check(now, getRaftLog().getNextIndex() - 1, getRaftLog().getLastCommittedIndex());
-        long usualMs = Math.min(hold.maxSleepMs(now), super.getWaitTimeMs());
+        // Ratis does not wait while it has no stream to the follower, but opens one only for a request.
+        long ratisMs = hasAppendEntries() || isAnnouncementDue() ? super.getWaitTimeMs() : getHeartbeatWaitTimeMs();
+        long usualMs = Math.min(hold.maxSleepMs(now), ratisMs);
         return untilAnnouncementMs > 0 && announcedIndex < lastSentIndex()
                 ? Math.min(usualMs, untilAnnouncementMs)
                 : usualMs;
