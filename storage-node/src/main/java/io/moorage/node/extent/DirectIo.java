@@ -52,6 +52,10 @@ final class DirectIo {
         return FileChannel.open(file, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT);
     }
 
+    static FileChannel openForReading(Path file) throws IOException {
+        return FileChannel.open(file, StandardOpenOption.READ, ExtendedOpenOption.DIRECT);
+    }
+
     /** Allocates aligned memory outside the heap. @param bytes a multiple of {@link #PAGE_BYTES} */
     private static ByteBuffer allocate(int bytes) {
         return ByteBuffer.allocateDirect(bytes + PAGE_BYTES)

@@ -21,6 +21,9 @@ public final class ExtentReader {
     /** Fits into the cache of a processor together with its encrypted form. */
     private static final int CHUNK_BYTES = 4 * ExtentFormat.BLOCK_BYTES;
 
+    /** The kernel does not read ahead for direct I/O. */
+    private static final int DIRECT_CHUNK_BYTES = 4 * CHUNK_BYTES;
+
     private final FileChannel channel;
     private final ExtentKey key;
     private final ExtentLocation location;
@@ -31,7 +34,8 @@ public final class ExtentReader {
         this.location = location;
     }
 
-    void read(int offset, int length, Sink sink) throws IOException {
+    /** @param direct the same file, opened for direct I/O; null to read through the page cache */
+    void read(int offset, int length, FileChannel direct, Sink sink) throws IOException {
         if (offset < 0 || length < 1 || (long) offset + length > location.length()) {
             throw new ExtentException(
                     ExtentException.Reason.INVALID,
@@ -48,24 +52,44 @@ public final class ExtentReader {
         }
         int end = offset + length;
         int from = offset - offset % ExtentFormat.BLOCK_BYTES;
+        // Reads the last block to its end, for the checksum.
+        int last = (int) Math.min(location.length(), (long) ExtentFormat.blocks(end) * ExtentFormat.BLOCK_BYTES);
         while (from < end) {
-            int to = Math.min(from + CHUNK_BYTES, location.length());
-            if (to > end) {
-                // Reads the last block to its end, for the checksum.
-                to = Math.min(location.length(), ExtentFormat.blocks(end) * ExtentFormat.BLOCK_BYTES);
-            }
-            int size = to - from;
-            ByteBuf chunk = BulkMessage.BUFFERS.directBuffer(size, size);
+            int size = Math.min(direct == null ? CHUNK_BYTES : DIRECT_CHUNK_BYTES, last - from);
+            int room = direct == null ? size : (int) DirectIo.roundUp(size) + DirectIo.PAGE_BYTES;
+            ByteBuf memory = BulkMessage.BUFFERS.directBuffer(room, room);
             try {
-                ByteBuffer bytes = fill(location.offset() + ExtentFormat.DATA_OFFSET + from, chunk.nioBuffer(0, size));
-                int crc = verify(bytes, from, trailer);
-                chunk.setIndex(Math.max(0, offset - from), Math.min(to, end) - from);
-                sink.accept(chunk, chunk.readableBytes() == size ? crc : Crc32c.of(chunk.nioBuffer()));
+                long position = location.offset() + ExtentFormat.DATA_OFFSET + from;
+                int start = 0;
+                if (direct == null) {
+                    fill(position, memory.nioBuffer(0, size));
+                } else {
+                    start = fillDirectly(direct, position, memory.nioBuffer(0, room), size);
+                }
+                for (int done = 0; done < size; done += CHUNK_BYTES) {
+                    int part = Math.min(CHUNK_BYTES, size - done);
+                    ByteBuf chunk = part == room ? memory : memory.slice(start + done, part);
+                    int crc = verify(chunk.nioBuffer(0, part), from, trailer);
+                    chunk.setIndex(Math.max(0, offset - from), Math.min(from + part, end) - from);
+                    sink.accept(chunk, chunk.readableBytes() == part ? crc : Crc32c.of(chunk.nioBuffer()));
+                    from += part;
+                }
             } finally {
-                chunk.release();
+                memory.release();
             }
-            from = to;
         }
+    }
+
+    /** Reads whole pages to the first aligned address in the memory, and returns its index. */
+    private int fillDirectly(FileChannel direct, long position, ByteBuffer memory, int size) throws IOException {
+        int start = (DirectIo.PAGE_BYTES - memory.alignmentOffset(0, DirectIo.PAGE_BYTES)) % DirectIo.PAGE_BYTES;
+        ByteBuffer pages = memory.slice(start, (int) DirectIo.roundUp(size));
+        while (pages.position() < size) {
+            if (pages.position() % DirectIo.PAGE_BYTES != 0 || direct.read(pages, position + pages.position()) < 0) {
+                throw corrupt("the file ends within it");
+            }
+        }
+        return start;
     }
 
     /** Returns the CRC32C of the chunk, which it derives from those of the blocks. */

@@ -4,6 +4,7 @@ import com.google.common.base.Strings;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.protocol.Reasons;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -193,6 +194,12 @@ public final class ExtentStore implements AutoCloseable {
      * @throws ExtentException MISSING or CORRUPT; what the sink has received until then is correct
      */
     public void read(ExtentKey key, int offset, int length, ExtentReader.Sink sink) throws IOException {
+        read(key, offset, length, false, sink);
+    }
+
+    /** @param isUncached whether to bypass the page cache if the store can. That saves a copy, and evicts nothing */
+    public void read(ExtentKey key, int offset, int length, boolean isUncached, ExtentReader.Sink sink)
+            throws IOException {
         for (int attempt = 0; ; attempt++) {
             ExtentLocation location = index.get(key);
             if (location == null) {
@@ -208,8 +215,9 @@ public final class ExtentStore implements AutoCloseable {
                 }
                 throw missing(key);
             }
-            try (file) {
-                new ExtentReader(file.channel(), key, location).read(offset, length, sink);
+            try (file;
+                    FileChannel direct = isUncached && directWrites ? openDirectly(key, location) : null) {
+                new ExtentReader(file.channel(), key, location).read(offset, length, direct, sink);
                 return;
             } catch (ExtentException e) {
                 if (!location.equals(index.get(key))) {
@@ -222,6 +230,15 @@ public final class ExtentStore implements AutoCloseable {
                 }
                 throw e;
             }
+        }
+    }
+
+    /** Returns null if compaction has just deleted the file. The channel that is open can still read it. */
+    private FileChannel openDirectly(ExtentKey key, ExtentLocation location) throws IOException {
+        try {
+            return DirectIo.openForReading(pathOf(key.volume(), location.file()));
+        } catch (NoSuchFileException e) {
+            return null;
         }
     }
 

@@ -73,8 +73,9 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
     }
 
     /** Reads the whole extent from a group of copies or of shards: another group, or the other members of this one. */
-    Outcome from(ExtentCopy source) throws InterruptedIOException {
-        ReadExtentsRequest request = request(source.group(), source.source().getOwnerId());
+    Outcome from(ExtentCopy source, boolean isHealing) throws InterruptedIOException {
+        // All members of a group read an extent that moves to it, and they share the source's page cache.
+        ReadExtentsRequest request = request(source.group(), source.source().getOwnerId(), isHealing);
         Extent whole = Extent.newBuilder()
                 .setIdHigh(source.source().getIdHigh())
                 .setIdLow(source.source().getIdLow())
@@ -155,7 +156,7 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
                     shard,
                     false,
                     COPY_WINDOW_BYTES,
-                    range -> copyWindow(address, request(group, extent.volumeId()), List.of(range)));
+                    range -> copyWindow(address, request(group, extent.volumeId(), true), List.of(range)));
             return true;
         } catch (IOException e) {
             noteFailure(address, e);
@@ -163,11 +164,12 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
         }
     }
 
-    private static ReadExtentsRequest request(ByteString group, long owner) {
+    private static ReadExtentsRequest request(ByteString group, long owner, boolean isUncached) {
         return ReadExtentsRequest.newBuilder()
                 .setGroupId(group)
                 .setVolumeId(owner)
                 .setBackground(true)
+                .setUncached(isUncached)
                 .build();
     }
 

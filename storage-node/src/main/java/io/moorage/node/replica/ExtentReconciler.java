@@ -218,9 +218,9 @@ final class ExtentReconciler implements DownloadPool.Queue {
     }
 
     /** Reads an extent and verifies its checksums; schedules a download if it is corrupt or unreadable. */
-    void read(ExtentKey key, int offset, int length, ExtentReader.Sink sink) throws IOException {
+    void read(ExtentKey key, int offset, int length, boolean isUncached, ExtentReader.Sink sink) throws IOException {
         try {
-            extents.read(key, offset, length, sink);
+            extents.read(key, offset, length, isUncached, sink);
         } catch (ExtentException e) {
             if (e.reason() == ExtentException.Reason.CORRUPT) {
                 scheduleRepair(key);
@@ -357,7 +357,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
 
     /** @param source null: only members of this group may have the extent */
     private Outcome fetch(ExtentDownload download, ExtentCopy source) throws IOException {
-        if (source != null && download.from(source) == Outcome.COPIED) {
+        if (source != null && download.from(source, false) == Outcome.COPIED) {
             return Outcome.COPIED;
         }
         List<Member> others = members.get();
@@ -375,7 +375,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
                 .setIdHigh(extent.idHigh())
                 .setIdLow(extent.idLow())
                 .build();
-        return download.from(new ExtentCopy(extent, GroupId.bytes(group), id, addresses));
+        return download.from(new ExtentCopy(extent, GroupId.bytes(group), id, addresses), true);
     }
 
     /** Whether so many owners of other slots have left that an extent may lack too many shards although it once had all. */

@@ -320,8 +320,14 @@ public final class Replica {
 
     /** Reads an extent and verifies its checksums. A corrupt one is repaired from another member in the background. */
     public void readExtent(ExtentKey key, int offset, int length, ExtentReader.Sink sink) throws IOException {
+        readExtent(key, offset, length, false, sink);
+    }
+
+    /** @param isUncached whether to read past the page cache */
+    public void readExtent(ExtentKey key, int offset, int length, boolean isUncached, ExtentReader.Sink sink)
+            throws IOException {
         try {
-            reconciler.read(key, offset, length, sink);
+            reconciler.read(key, offset, length, isUncached, sink);
         } catch (ExtentException e) {
             throw e;
         } catch (IOException e) {

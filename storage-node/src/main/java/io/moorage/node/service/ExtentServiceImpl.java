@@ -112,6 +112,7 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
                                 new ExtentKey(request.getVolumeId(), range.getIdHigh(), range.getIdLow()),
                                 range.getOffset(),
                                 range.getLength(),
+                                request.getUncached(),
                                 (bytes, crc) -> send(stream, bytes, crc));
                     }
                 }

@@ -50,6 +50,7 @@ class ExtentStoreTest {
     private Disk disk = Disk.SYSTEM;
     private boolean canPunchHoles = true;
     private ExtentStore store;
+    private boolean readsUncachedFirst;
 
     private volatile Instant now = Instant.now();
 
@@ -448,9 +449,17 @@ class ExtentStoreTest {
         return key;
     }
 
+    /** Reads with and without the page cache. They take turns at going first, and so at meeting an error. */
     private byte[] read(ExtentKey key, int offset, int length) throws IOException {
+        readsUncachedFirst = !readsUncachedFirst;
+        byte[] bytes = read(key, offset, length, readsUncachedFirst);
+        assertThat(read(key, offset, length, !readsUncachedFirst)).isEqualTo(bytes);
+        return bytes;
+    }
+
+    private byte[] read(ExtentKey key, int offset, int length, boolean isUncached) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        store.read(key, offset, length, (bytes, crc) -> {
+        store.read(key, offset, length, isUncached, (bytes, crc) -> {
             byte[] copy = ByteBufUtil.getBytes(bytes);
             assertThat(crc).isEqualTo(Crc32c.of(copy));
             out.write(copy);
