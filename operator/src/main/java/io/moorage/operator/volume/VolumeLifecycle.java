@@ -1,47 +1,34 @@
 package io.moorage.operator.volume;
 
-import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.crds.Moorage;
-import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeMarks;
-import io.moorage.crds.VolumeSpec.ChangeFeed;
-import io.moorage.crds.VolumeSpec.CompressionOptions;
-import io.moorage.crds.VolumeSpec.Isolation;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.operator.backup.VolumeRestores;
 import io.moorage.operator.backup.VolumeRestores.RestoreState;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
-import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.common.GroupIds;
 import io.moorage.operator.common.RetryDelays.NextRound;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.common.StoredLabels;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.operator.volume.VolumeLocator.VolumeLocation;
-import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.ByteSize;
-import io.moorage.protocol.DurationText;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Reasons;
-import io.moorage.protocol.StoreLimits;
-import io.moorage.protocol.v1.ChangeRetention;
-import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.MoveTree;
 import io.moorage.protocol.v1.VersioningState;
 import java.net.HttpURLConnection;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -176,7 +163,7 @@ final class VolumeLifecycle {
         try {
             return new VolumeCloning(catalogs.operations(cluster), events, resource, group)
                     .step(
-                            VolumeEncryption.apply(desiredSpec(resource, cluster), group),
+                            VolumeEncryption.apply(SpecMapping.desiredSpec(resource, cluster), group),
                             complete -> update(
                                     resource, cluster, new VolumeLocation.Existing(group, complete, false), false));
         } finally {
@@ -188,7 +175,8 @@ final class VolumeLifecycle {
         if (volume.getSpec().cloneFrom() != null) {
             return cloneInto(volume, cluster, group);
         }
-        io.moorage.protocol.v1.VolumeSpec desired = VolumeEncryption.apply(desiredSpec(volume, cluster), group);
+        io.moorage.protocol.v1.VolumeSpec desired =
+                VolumeEncryption.apply(SpecMapping.desiredSpec(volume, cluster), group);
         catalogs.deletions().readLock().lock();
         try {
             io.moorage.protocol.v1.Volume created = catalogs.operations(cluster)
@@ -246,7 +234,7 @@ final class VolumeLifecycle {
                             + ByteSize.formatQuantity(volume.getUsage().getLogicalBytes()) + ")");
         }
         io.moorage.protocol.v1.VolumeSpec desired =
-                VolumeEncryption.apply(desiredSpec(volume.getSpec(), resource, cluster), group);
+                VolumeEncryption.apply(SpecMapping.desiredSpec(volume.getSpec(), resource, cluster), group);
         long quotaBytes = volume.getSpec().getQuotaBytes();
         // A first size only restricts a volume, and is never refused.
         Optional<Explanation> refusal = quotaBytes > 0 && desired.getQuotaBytes() > quotaBytes
@@ -294,8 +282,8 @@ final class VolumeLifecycle {
                 updated = operations.update(group.id(), volume.getId(), desired, volume.getVersion());
             }
             group.put(updated);
-            if (!describe(desired).equals(describe(volume.getSpec()))) {
-                events.normal(resource, "Updated", "changed its settings to " + describe(desired));
+            if (!SpecMapping.describe(desired).equals(SpecMapping.describe(volume.getSpec()))) {
+                events.normal(resource, "Updated", "changed its settings to " + SpecMapping.describe(desired));
             }
             return VolumeAssessment.existing(resource, cluster, group, updated, waiting)
                     .orDegradedBy(refusal);
@@ -515,108 +503,5 @@ final class VolumeLifecycle {
                 .findFirst()
                 .orElseThrow(() ->
                         new MoorageException(ErrorCode.ERROR_CODE_VOLUME_NOT_FOUND, "volume " + id + " was deleted"));
-    }
-
-    private static String describe(io.moorage.protocol.v1.VolumeSpec spec) {
-        return (spec.getQuotaBytes() == 0 ? "unlimited bytes" : ByteSize.formatQuantity(spec.getQuotaBytes()))
-                + ", "
-                + (spec.getQuotaEntries() == 0 ? "unlimited entries" : spec.getQuotaEntries() + " entries")
-                + ", " + spec.getReplicas() + (spec.getReplicas() == 1 ? " replica" : " replicas")
-                + ", "
-                + spec.getConsistency()
-                        .name()
-                        .substring("CONSISTENCY_".length())
-                        .toLowerCase(Locale.ROOT)
-                + ", "
-                + spec.getVersioning()
-                        .name()
-                        .substring("VERSIONING_STATE_".length())
-                        .toLowerCase(Locale.ROOT)
-                + (spec.getErasureCode().isEmpty() ? "" : ", erasure code " + spec.getErasureCode())
-                + (spec.getMountable() ? ", mountable" : "")
-                + (spec.getHistoryWindowMs() == 0
-                        ? ""
-                        : ", history window of " + DurationText.format(Duration.ofMillis(spec.getHistoryWindowMs())));
-    }
-
-    private static io.moorage.protocol.v1.VolumeSpec desiredSpec(Volume volume, StorageCluster cluster) {
-        return desiredSpec(
-                io.moorage.protocol.v1.VolumeSpec.newBuilder()
-                        .setName(volume.getMetadata().getName())
-                        .build(),
-                volume,
-                cluster);
-    }
-
-    /** The current spec on the storage nodes, with the fields that the Volume resource decides. Keeps its labels. */
-    private static io.moorage.protocol.v1.VolumeSpec desiredSpec(
-            io.moorage.protocol.v1.VolumeSpec current, Volume volume, StorageCluster cluster) {
-        Long entries = volume.getSpec().maxEntries();
-        io.moorage.protocol.v1.VolumeSpec.Builder spec = current.toBuilder()
-                .setQuotaBytes(PromisedSpace.bytes(volume.getSpec().size()))
-                .setQuotaEntries(entries == null ? 0 : entries)
-                .setConsistency(
-                        switch (volume.getSpec().consistency()) {
-                            case STRONG -> Consistency.CONSISTENCY_STRONG;
-                            case QUORUM -> Consistency.CONSISTENCY_QUORUM;
-                            case EVENTUAL -> Consistency.CONSISTENCY_EVENTUAL;
-                        })
-                .setVersioning(
-                        switch (volume.getSpec().versioning()) {
-                            case DISABLED -> VersioningState.VERSIONING_STATE_UNVERSIONED;
-                            case ENABLED -> VersioningState.VERSIONING_STATE_ENABLED;
-                            case SUSPENDED -> VersioningState.VERSIONING_STATE_SUSPENDED;
-                        });
-        String window = volume.getSpec().historyWindow();
-        // A Volume that brings back a deleted one may lack the field, and must not discard its history.
-        if (window != null) {
-            spec.setHistoryWindowMs(GoDuration.parse(window).toMillis());
-        }
-        // A Volume that brings back a deleted one cannot undo this either.
-        spec.setMountable(
-                current.getMountable() || Boolean.TRUE.equals(volume.getSpec().mountable()));
-        spec.setDedicated(volume.getSpec().isolation() == Isolation.DEDICATED);
-        if (volume.getSpec().replicas() <= cluster.getSpec().nodes()) {
-            spec.setReplicas(volume.getSpec().replicas());
-        }
-        spec.setErasureCode(VolumeCoding.code(volume, cluster, current.getErasureCode()));
-        setForm(spec, volume);
-        ChangeFeed changes = volume.getSpec().changes();
-        return SavedSettings.save(
-                StoredLabels.setPolicy(
-                        (changes == null ? spec.clearChanges() : spec.setChanges(retention(changes))).build(),
-                        volume.getSpec().deletionPolicy()),
-                volume);
-    }
-
-    /** Sets compression and deduplication. Draws the key for chunks once. */
-    private static void setForm(io.moorage.protocol.v1.VolumeSpec.Builder spec, Volume volume) {
-        CompressionOptions options = Objects.requireNonNullElse(
-                volume.getSpec().compressionOptions(), new CompressionOptions(null, null, null));
-        Codec codec = Codec.valueOf("CODEC_" + volume.getSpec().compression().name());
-        FormPolicy.Builder form = spec.getForm().toBuilder()
-                .setCodec(codec)
-                .setLevel(codec == Codec.CODEC_ZSTD ? Objects.requireNonNullElse(options.level(), 1) : 0)
-                .setMinBytes(PromisedSpace.bytes(options.minSize()))
-                .clearExcludedMediaTypes()
-                .setDeduplicate(volume.getSpec().deduplication());
-        options.excludedMediaTypes().stream()
-                .filter(type -> type.length() <= StoreLimits.MAX_CONTENT_TYPE_BYTES)
-                .forEach(type -> form.addExcludedMediaTypes(type.toLowerCase(Locale.ROOT)));
-        if (form.getDeduplicate() && form.getChunkKey().isEmpty()) {
-            form.setChunkKey(ByteString.copyFrom(AesGcm.randomBytes(32)));
-        }
-        if (!form.build().equals(spec.getForm())) {
-            spec.setForm(form);
-        }
-    }
-
-    private static ChangeRetention retention(ChangeFeed changes) {
-        Long count = changes.maxCount();
-        return ChangeRetention.newBuilder()
-                .setOff(count != null && count == 0)
-                .setMaxCount(count == null ? 0 : count)
-                .setMaxValueBytes(PromisedSpace.bytes(changes.maxValueSize()))
-                .build();
     }
 }
