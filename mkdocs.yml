@@ -41,6 +41,7 @@ nav:
       - how-to/upgrade-a-development-build.md
       - how-to/come-from-minio.md
       - how-to/mount-a-volume.md
+      - how-to/use-the-java-client.md
       - how-to/encrypt-a-volume.md
       - how-to/save-space.md
       - how-to/use-erasure-coding.md

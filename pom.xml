@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd" child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>io.moorage</groupId>
@@ -14,10 +14,22 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0</url>
     </license>
   </licenses>
+  <url>https://github.com/moorage/moorage</url>
+  <developers>
+    <developer>
+      <name>The Moorage project</name>
+      <url>https://github.com/moorage/moorage</url>
+    </developer>
+  </developers>
+  <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false">
+    <url>https://github.com/moorage/moorage</url>
+    <connection>scm:git:https://github.com/moorage/moorage.git</connection>
+  </scm>
 
   <modules>
     <module>crds</module>
     <module>protocol</module>
+    <module>sdk</module>
     <module>storage-node</module>
     <module>client</module>
     <module>admin</module>
@@ -80,6 +92,8 @@
     <guava.version>33.6.0-jre</guava.version>
     <hash4j.version>0.31.0</hash4j.version>
     <httpclient5.version>5.5.1</httpclient5.version>
+    <!-- The one that this httpclient5 is built with. -->
+    <httpcore5.version>5.3.6</httpcore5.version>
     <jackson.version>2.22.4</jackson.version>
     <javalin.version>7.2.3</javalin.version>
     <jna.version>5.18.1</jna.version>
@@ -180,6 +194,11 @@
       </dependency>
       <dependency>
         <groupId>io.moorage</groupId>
+        <artifactId>moorage-sdk</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.moorage</groupId>
         <artifactId>moorage-operator</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -252,6 +271,11 @@
         <groupId>org.apache.httpcomponents.client5</groupId>
         <artifactId>httpclient5</artifactId>
         <version>${httpclient5.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.core5</groupId>
+        <artifactId>httpcore5</artifactId>
+        <version>${httpcore5.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>

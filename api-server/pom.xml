@@ -12,6 +12,10 @@
   <dependencies>
     <dependency>
       <groupId>io.moorage</groupId>
+      <artifactId>moorage-sdk</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.moorage</groupId>
       <artifactId>moorage-admin</artifactId>
     </dependency>
     <dependency>

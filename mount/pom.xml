@@ -19,9 +19,8 @@
       <artifactId>jna</artifactId>
     </dependency>
     <dependency>
-      <!-- For its httpcore5, in the version that the API server has. -->
-      <groupId>org.apache.httpcomponents.client5</groupId>
-      <artifactId>httpclient5</artifactId>
+      <groupId>io.moorage</groupId>
+      <artifactId>moorage-sdk</artifactId>
     </dependency>
     <dependency>
       <groupId>com.github.ben-manes.caffeine</groupId>

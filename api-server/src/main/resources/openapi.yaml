@@ -1,14 +1,11 @@
 openapi: 3.1.0
 info:
   title: Moorage
-  version: ${project.version}
-  description: >-
-    Files, keys and changes of volumes, and the administration of the cluster. Every response has an X-Request-Id. Requests may set
-    the consistency of reads (X-Consistency: strong, quorum or eventual) and a deadline (X-Deadline-Ms: 1 to 60000). Errors are
-    problem documents (RFC 9457). Every request needs credentials (401) and the rights of its user (403), except the two health
-    probes. A user who may not see something gets the same answer whether it exists or not. In requests, a number whose name
-    ends with its unit may also be a text with a unit ("10GB", "7d"), and a quota may be a size alone.
-  license: {name: Apache-2.0, identifier: Apache-2.0}
+  version: '${project.version}'
+  description: 'Files, keys and changes of volumes, and the administration of the cluster. Every response has an X-Request-Id. Requests may set the consistency of reads (X-Consistency: strong, quorum or eventual) and a deadline (X-Deadline-Ms: 1 to 60000). Errors are problem documents (RFC 9457). Every request needs credentials (401) and the rights of its user (403), except the two health probes. A user who may not see something gets the same answer whether it exists or not. In requests, a number whose name ends with its unit may also be a text with a unit ("10GB", "7d"), and a quota may be a size alone. The x-record of a schema names its record in the Java package io.moorage.sdk.model.'
+  license:
+    name: Apache-2.0
+    identifier: Apache-2.0
 security: [{accessKey: []}, {token: []}, {signature: []}]
 paths:
   /:
@@ -16,34 +13,34 @@ paths:
   /openapi:
     get: {summary: Get this document, responses: {'200': {description: YAML}}}
   /version:
-    get: {summary: Get the version of this server, responses: {'200': {description: 'JSON: version'}}}
+    get: {summary: Get the version of this server, responses: {'200': {description: 'JSON: version', content: {application/json: {schema: {$ref: '#/components/schemas/ServerSettingsVersion'}}}}}}
   /storage/volumes:
     get:
-      summary: List volumes; with deleted, those that were deleted and whose data is still stored
+      summary: 'List volumes; with deleted, those that were deleted and whose data is still stored'
       parameters: [{name: deleted, in: query, schema: {type: boolean}}]
       responses: {'200': {description: Volumes, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Volume'}}}}}}}}
     post:
-      summary: Create a volume, empty or as a clone; idempotent for an equal request
+      summary: 'Create a volume, empty or as a clone; idempotent for an equal request'
       parameters: [{$ref: '#/components/parameters/wait'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewVolume'}}}}
       responses:
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Volume'}}}}
-        '200': {description: An equal volume exists already}
+        '200': {description: An equal volume exists already, content: {application/json: {schema: {$ref: '#/components/schemas/Volume'}}}}
         '202': {$ref: '#/components/responses/Accepted'}
         default: {$ref: '#/components/responses/Problem'}
-  /storage/volumes/{volume}:
+  '/storage/volumes/{volume}':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
-      summary: Show a volume with its usage and replicas; with wait, once it is neither being created nor deleted
+      summary: 'Show a volume with its usage and replicas; with wait, once it is neither being created nor deleted'
       parameters: [{$ref: '#/components/parameters/wait'}]
       responses: {'200': {description: The volume, content: {application/json: {schema: {$ref: '#/components/schemas/Volume'}}}}, default: {$ref: '#/components/responses/Problem'}}
     patch:
-      summary: Change quota, consistency, labels, change feed or history window
+      summary: 'Change quota, consistency, labels, change feed or history window'
       parameters: [{$ref: '#/components/parameters/wait'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/VolumeChange'}}}}
       responses: {'200': {description: The volume, content: {application/json: {schema: {$ref: '#/components/schemas/Volume'}}}}, '202': {$ref: '#/components/responses/Accepted'}, default: {$ref: '#/components/responses/Problem'}}
     put:
-      summary: Like PATCH, but fields that the body lacks get the values of a new volume
+      summary: 'Like PATCH, but fields that the body lacks get the values of a new volume'
       parameters: [{$ref: '#/components/parameters/wait'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/VolumeChange'}}}}
       responses: {'200': {description: The volume, content: {application/json: {schema: {$ref: '#/components/schemas/Volume'}}}}, '202': {$ref: '#/components/responses/Accepted'}, default: {$ref: '#/components/responses/Problem'}}
@@ -51,88 +48,66 @@ paths:
       summary: Delete a volume and its data at once; force is needed if it has entries
       parameters: [{name: force, in: query, schema: {type: boolean}}, {$ref: '#/components/parameters/wait'}]
       responses: {'204': {description: Deleted}, '202': {$ref: '#/components/responses/Accepted'}, default: {$ref: '#/components/responses/Problem'}}
-  /storage/volumes/{volume}/resource:
+  '/storage/volumes/{volume}/resource':
     parameters: [{$ref: '#/components/parameters/volume'}]
-    get: {summary: Show the spec of the Volume resource, responses: {'200': {description: 'namespace, generation and spec'}, default: {$ref: '#/components/responses/Problem'}}}
+    get:
+      summary: Show the spec of the Volume resource
+      responses: {'200': {description: 'namespace, generation and spec', content: {application/json: {schema: {$ref: '#/components/schemas/VolumeResource'}}}}, default: {$ref: '#/components/responses/Problem'}}
     put:
-      summary: Replace the spec, unless it has changed since this generation
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [generation, spec], additionalProperties: false, properties: {generation: {type: integer}, spec: {type: object}}}}}}
-      responses: {'200': {description: 'namespace, generation and spec'}, default: {$ref: '#/components/responses/Problem'}}
+      summary: 'Replace the spec, unless it has changed since this generation'
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/VolumeResourceReplacement'}}}}
+      responses: {'200': {description: 'namespace, generation and spec', content: {application/json: {schema: {$ref: '#/components/schemas/VolumeResource'}}}}, default: {$ref: '#/components/responses/Problem'}}
     delete: {summary: Delete the Volume resource; its deletionPolicy decides about the data, responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
-  /storage/volumes/{volume}/protection:
+  '/storage/volumes/{volume}/protection':
     parameters: [{$ref: '#/components/parameters/volume'}]
-    get: {summary: Show the backups and the second site of a volume, responses: {'200': {description: 'lastGoodBackup, backups, schedules, backupsProblem, secondSite and keptAfterDeletion'}, default: {$ref: '#/components/responses/Problem'}}}
-  /storage/volumes/{volume}/unreadable:
+    get:
+      summary: Show the backups and the second site of a volume
+      responses:
+        '200': {description: 'lastGoodBackup, backups, schedules, backupsProblem, secondSite and keptAfterDeletion', content: {application/json: {schema: {$ref: '#/components/schemas/Protection'}}}}
+        default: {$ref: '#/components/responses/Problem'}
+  '/storage/volumes/{volume}/unreadable':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
       summary: List files that have lost bytes on all replicas; each page covers a part of the volume
       parameters: [{name: startAfter, in: query, description: The next of the previous page, schema: {type: string}}]
       responses:
-        '200':
-          description: The files, the startAfter of the next page, and the replicas that did not answer (silent), which may have the lost bytes
-          content:
-            application/json:
-              schema:
-                type: object
-                properties:
-                  items: {type: array, items: {type: object, properties: {key: {type: string}, size: {type: integer}, version: {type: string}, lostBytes: {type: integer}}}}
-                  truncated: {type: boolean}
-                  next: {type: string}
-                  silent: {type: array, items: {type: string}}
+        '200': {description: 'The files, the startAfter of the next page, and the replicas that did not answer (silent), which may have the lost bytes', content: {application/json: {schema: {$ref: '#/components/schemas/CheckReportUnreadable'}}}}
         default: {$ref: '#/components/responses/Problem'}
-  /storage/volumes/{volume}/check:
+  '/storage/volumes/{volume}/check':
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
-      summary: Check entries, reference counts and extents in all groups against each other, while the volume is in use
+      summary: 'Check entries, reference counts and extents in all groups against each other, while the volume is in use'
       parameters: [{name: repair, in: query, description: 'Repair differences between groups: hold lost extents again, free left-over ones', schema: {type: boolean}}]
-      responses:
-        '200':
-          description: Numbers of checked records, and the differences found
-          content:
-            application/json:
-              schema:
-                type: object
-                properties:
-                  entries: {type: integer}
-                  noncurrentVersions: {type: integer}
-                  snapshotRecords: {type: integer}
-                  extents: {type: integer}
-                  extentsInOtherGroups: {type: integer}
-                  lostExtents: {type: integer, description: Extents that their group does not hold any more}
-                  leftOverExtents: {type: integer, description: Extents that other groups have held for more than a day and nothing refers to}
-                  coldExtents: {type: integer, description: Extents in cold stores. Missing objects are among the faults}
-                  unreadableKeys: {type: array, items: {type: string}, description: The first 100 files with bytes that no replica can provide}
-                  faults: {type: array, items: {type: string}, description: Wrong reference counts and usage counters; at most 100}
-        default: {$ref: '#/components/responses/Problem'}
+      responses: {'200': {description: 'Numbers of checked records, and the differences found', content: {application/json: {schema: {$ref: '#/components/schemas/CheckReport'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /storage/snapshot:
     post:
-      summary: Create a snapshot of the same name in every volume, one after the other
+      summary: 'Create a snapshot of the same name in every volume, one after the other'
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/NewSnapshot'}}}}
       responses:
-        '201': {description: 'name, and the snapshots in items'}
-        '207': {description: 'The same, but some volumes got no snapshot: failed has volume and detail of each'}
+        '201': {description: 'name, and the snapshots in items', content: {application/json: {schema: {$ref: '#/components/schemas/SnapshotOfAll'}}}}
+        '207': {description: 'The same, but some volumes got no snapshot: failed has volume and detail of each', content: {application/json: {schema: {$ref: '#/components/schemas/SnapshotOfAll'}}}}
         default: {$ref: '#/components/responses/Problem'}
-  /storage/volumes/{volume}/snapshots:
+  '/storage/volumes/{volume}/snapshots':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
-      summary: List the snapshots of a volume, oldest first
-      responses: {'200': {description: Snapshots, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Snapshot'}}}}}}}, default: {$ref: '#/components/responses/Problem'}}
+      summary: 'List the snapshots of a volume, oldest first'
+      responses:
+        '200': {description: Snapshots, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Snapshot'}}}}}}}
+        default: {$ref: '#/components/responses/Problem'}
     post:
       summary: Create a snapshot
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/NewSnapshot'}}}}
       responses: {'201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Snapshot'}}}}, default: {$ref: '#/components/responses/Problem'}}
-  /storage/volumes/{volume}/snapshots/{name}:
+  '/storage/volumes/{volume}/snapshots/{name}':
     parameters: [{$ref: '#/components/parameters/volume'}, {name: name, in: path, required: true, schema: {type: string}}]
     get:
-      summary: Show a snapshot, and measure the space that deleting it would free
+      summary: 'Show a snapshot, and measure the space that deleting it would free'
       responses: {'200': {description: The snapshot, content: {application/json: {schema: {$ref: '#/components/schemas/Snapshot'}}}}, default: {$ref: '#/components/responses/Problem'}}
-    delete:
-      summary: Delete a snapshot that belongs to no Snapshot resource
-      responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}
-  /storage/volumes/{volume}/difference:
+    delete: {summary: Delete a snapshot that belongs to no Snapshot resource, responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
+  '/storage/volumes/{volume}/difference':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
-      summary: List the keys that differ between two states, in byte order
+      summary: 'List the keys that differ between two states, in byte order'
       parameters:
         - {name: from, in: query, required: true, description: Name of a snapshot or a time, schema: {type: string}}
         - {name: to, in: query, description: 'Name of a snapshot or a time; default: the present', schema: {type: string}}
@@ -140,66 +115,56 @@ paths:
         - {name: startAfter, in: query, description: The next of the previous page, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
       responses:
-        '200':
-          description: A page, which may be short or empty although more follow
-          content:
-            application/json:
-              schema:
-                type: object
-                properties:
-                  items: {type: array, items: {$ref: '#/components/schemas/Difference'}}
-                  truncated: {type: boolean}
-                  next: {type: string}
+        '200': {description: 'A page, which may be short or empty although more follow', content: {application/json: {schema: {$ref: '#/components/schemas/StateDifference'}}}}
         default: {$ref: '#/components/responses/Problem'}
-  /storage/volumes/{volume}/restore:
+  '/storage/volumes/{volume}/restore':
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
-      summary: Make a volume, directory or file equal to an earlier state, atomically; the present state becomes a snapshot
+      summary: 'Make a volume, directory or file equal to an earlier state, atomically; the present state becomes a snapshot'
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Restore'}}}}
-      responses: {'200': {description: 'Numbers of keys (added, changed, removed), and undoSnapshot, which is null if nothing changed'}, default: {$ref: '#/components/responses/Problem'}}
-  /storage/volumes/{volume}/replication:
+      responses:
+        '200': {description: 'Numbers of keys (added, changed, removed), and undoSnapshot, which is null if nothing changed', content: {application/json: {schema: {$ref: '#/components/schemas/StateRestoreResult'}}}}
+        default: {$ref: '#/components/responses/Problem'}
+  '/storage/volumes/{volume}/replication':
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
       summary: Receive changes from the volume's other site; only for Moorage's operator
       requestBody: {description: 'A length-delimited StandbyRequest of standby.proto, and then its content', required: true, content: {application/x-protobuf: {}}}
       responses: {'200': {description: A StandbyResponse}, default: {$ref: '#/components/responses/Problem'}}
-  /storage/volumes/{volume}/mounts:
+  '/storage/volumes/{volume}/mounts':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
-      summary: List the exclusive mounts of a volume, oldest first
-      responses: {'200': {description: Exclusive mounts, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/ExclusiveMount'}}}}}}}, default: {$ref: '#/components/responses/Problem'}}
-  /storage/volumes/{volume}/mounts/{lease}:
+      summary: 'List the exclusive mounts of a volume, oldest first'
+      responses:
+        '200': {description: Exclusive mounts, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/ExclusiveMount'}}}}}}}
+        default: {$ref: '#/components/responses/Problem'}
+  '/storage/volumes/{volume}/mounts/{lease}':
     parameters: [{$ref: '#/components/parameters/volume'}, {name: lease, in: path, required: true, schema: {type: string}}]
-    delete:
-      summary: End the lease of an exclusive mount; the volume never gets the changes that the mount has not sent
-      responses: {'204': {description: Ended}, default: {$ref: '#/components/responses/Problem'}}
-  /mounts/{volume}:
+    delete: {summary: End the lease of an exclusive mount; the volume never gets the changes that the mount has not sent, responses: {'204': {description: Ended}, default: {$ref: '#/components/responses/Problem'}}}
+  '/mounts/{volume}':
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
       summary: Carry out one call of a mount daemon in a mountable volume
       requestBody: {description: 'A length-delimited MountRequest of mount.proto, and then the bytes of a write', required: true, content: {application/x-protobuf: {}}}
       responses: {'200': {description: 'A length-delimited MountResponse, and then the bytes of a read'}, default: {$ref: '#/components/responses/Problem'}}
-  /storage/volumes/{volume}/batch:
+  '/storage/volumes/{volume}/batch':
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
-      summary: Write many small files and directories, each as a PUT would; not atomic
-      requestBody:
-        description: At most 2 MiB
-        required: true
-        content: {application/json: {schema: {type: object, additionalProperties: false, properties: {files: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/BatchFile'}}}}}}
+      summary: 'Write many small files and directories, each as a PUT would; not atomic'
+      requestBody: {description: At most 2 MiB, required: true, content: {application/json: {schema: {$ref: '#/components/schemas/FileBatch'}}}}
       responses:
-        '200':
-          description: 'A result for each file, in their order: its key and status 200, or its key and the members of a problem'
-          content: {application/json: {schema: {type: object, properties: {results: {type: array, items: {type: object, properties: {key: {type: string}, status: {type: integer}, type: {type: string}, detail: {type: string}}}}}}}}
+        '200': {description: 'A result for each file, in their order: its key and status 200, or its key and the members of a problem', content: {application/json: {schema: {$ref: '#/components/schemas/FileBatchResults'}}}}
         default: {$ref: '#/components/responses/Problem'}
-  /storage/volumes/{volume}/files:
+  '/storage/volumes/{volume}/files':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get: {summary: List the top directory of a volume, responses: {'200': {$ref: '#/components/responses/Listing'}, default: {$ref: '#/components/responses/Problem'}}}
-    delete: {summary: 'Delete everything in the volume; needs recursive=true', responses: {'200': {description: Number of deleted entries}, default: {$ref: '#/components/responses/Problem'}}}
-  /storage/volumes/{volume}/files/{path}:
+    delete:
+      summary: Delete everything in the volume; needs recursive=true
+      responses: {'200': {description: Number of deleted entries, content: {application/json: {schema: {$ref: '#/components/schemas/FileListingDeleted'}}}}, default: {$ref: '#/components/responses/Problem'}}
+  '/storage/volumes/{volume}/files/{path}':
     parameters: [{$ref: '#/components/parameters/volume'}, {$ref: '#/components/parameters/path'}]
     get:
-      summary: Read a file, or list a directory (path ends with "/")
+      summary: 'Read a file, or list a directory (path ends with "/")'
       parameters:
         - {name: Range, in: header, schema: {type: string}}
         - {name: If-Match, in: header, schema: {type: string}}
@@ -219,84 +184,114 @@ paths:
         '206': {description: The requested range}
         '304': {description: Not modified}
         default: {$ref: '#/components/responses/Problem'}
-    head: {summary: Get the headers of a file, description: X-Moorage-Cold-Bytes says how many of its bytes are in a cold store; it is absent if none are., parameters: [{$ref: '#/components/parameters/snapshot'}, {$ref: '#/components/parameters/at'}, {$ref: '#/components/parameters/asOf'}], responses: {'200': {description: Headers}, default: {$ref: '#/components/responses/Problem'}}}
+    head:
+      summary: Get the headers of a file
+      description: X-Moorage-Cold-Bytes says how many of its bytes are in a cold store; it is absent if none are.
+      parameters: [{$ref: '#/components/parameters/snapshot'}, {$ref: '#/components/parameters/at'}, {$ref: '#/components/parameters/asOf'}]
+      responses: {'200': {description: Headers}, default: {$ref: '#/components/responses/Problem'}}
     put:
-      summary: Write a file atomically, or create a directory (path ends with "/")
+      summary: 'Write a file atomically, or create a directory (path ends with "/")'
       parameters:
         - {name: If-Match, in: header, schema: {type: string}}
         - {name: If-None-Match, in: header, schema: {type: string}}
         - {name: Content-Digest, in: header, schema: {type: string}}
         - {name: Repr-Digest, in: header, schema: {type: string}}
         - {name: X-Moorage-Posix, in: header, description: An Ownership as percent-encoded JSON, schema: {type: string}}
+        - {$ref: '#/components/parameters/session'}
       requestBody: {content: {application/octet-stream: {}}}
       responses:
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
         '200': {description: Replaced an existing file, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
         default: {$ref: '#/components/responses/Problem'}
     post:
-      summary: Append to a file, or move or copy a file or directory
+      summary: 'Append to a file, or move or copy a file or directory'
       parameters:
         - {name: op, in: query, required: true, schema: {enum: [append, move, copy]}}
         - {name: to, in: query, schema: {type: string}}
         - {name: overwrite, in: query, schema: {type: boolean}}
+        - {name: toVersion, in: query, description: Replace the target only if it has this version, schema: {type: string}}
         - {$ref: '#/components/parameters/snapshot'}
         - {$ref: '#/components/parameters/at'}
         - {$ref: '#/components/parameters/asOf'}
         - {name: X-Append-Offset, in: header, schema: {type: integer}}
-      responses: {'200': {description: 'The entry, or the number of moved or copied entries'}, default: {$ref: '#/components/responses/Problem'}}
+        - {$ref: '#/components/parameters/session'}
+      responses:
+        '200': {description: 'The entry, or the number of moved or copied entries', content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Entry'}, {$ref: '#/components/schemas/FileListingTransferred'}]}}}}
+        default: {$ref: '#/components/responses/Problem'}
+        '201': {description: An append has created the file, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
     delete:
-      summary: Delete a file, an empty directory, or with recursive=true everything in a directory
-      parameters:
-        - {name: recursive, in: query, schema: {type: boolean}}
-        - {name: ignoreMissing, in: query, schema: {type: boolean}}
-      responses: {'204': {description: Deleted}, '200': {description: Number of deleted entries}, default: {$ref: '#/components/responses/Problem'}}
+      summary: 'Delete a file, an empty directory, or with recursive=true everything in a directory'
+      parameters: [{name: recursive, in: query, schema: {type: boolean}}, {name: ignoreMissing, in: query, schema: {type: boolean}}, {$ref: '#/components/parameters/session'}]
+      responses:
+        '204': {description: Deleted}
+        '200': {description: Number of deleted entries, content: {application/json: {schema: {$ref: '#/components/schemas/FileListingDeleted'}}}}
+        default: {$ref: '#/components/responses/Problem'}
   /storage/cluster:
-    get: {summary: Show the StorageCluster, responses: {'200': {description: 'name, namespace, conditions, capacityBytes, usedBytes, hasConsole and managesUsers'}, default: {$ref: '#/components/responses/Problem'}}}
+    get:
+      summary: Show the StorageCluster
+      responses:
+        '200': {description: 'name, namespace, conditions, capacityBytes, usedBytes, hasConsole and managesUsers', content: {application/json: {schema: {$ref: '#/components/schemas/ClusterState'}}}}
+        default: {$ref: '#/components/responses/Problem'}
   /storage/traffic:
-    get: {summary: Show the traffic of all API servers in the last hour, responses: {'200': {description: 'minutes, the busiest volumes and users, the growth of the stored data with its replicas, and a problem if servers may be missing'}, default: {$ref: '#/components/responses/Problem'}}}
+    get:
+      summary: Show the traffic of all API servers in the last hour
+      responses:
+        '200': {description: 'minutes, the busiest volumes and users, the growth of the stored data with its replicas, and a problem if servers may be missing', content: {application/json: {schema: {$ref: '#/components/schemas/TrafficReport'}}}}
+        default: {$ref: '#/components/responses/Problem'}
   /storage/users:
-    get: {summary: 'List users, without their secrets', responses: {'200': {description: Users, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/User'}}}}}}}}}
+    get:
+      summary: 'List users, without their secrets'
+      responses: {'200': {description: Users, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/User'}}}}}}}}
     post:
       summary: Create a user with an access key; only this response shows the secret
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewUser'}}}}
       responses: {'201': {description: 'The user, with secretAccessKey', content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}, default: {$ref: '#/components/responses/Problem'}}
-  /storage/users/{user}:
+  '/storage/users/{user}':
     parameters: [{name: user, in: path, required: true, schema: {type: string}}]
     patch:
       summary: Change the fields of a user that the body has
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, properties: {clusterRole: {$ref: '#/components/schemas/ClusterRole'}, grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}, subjects: {type: array, items: {$ref: '#/components/schemas/Subject'}}, suspended: {type: boolean}, rateLimits: {$ref: '#/components/schemas/RateLimits'}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/UserChanges'}}}}
       responses: {'200': {description: The user, content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}, default: {$ref: '#/components/responses/Problem'}}
     delete: {summary: Delete a user, responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
-  /storage/users/{user}/key:
+  '/storage/users/{user}/key':
     parameters: [{name: user, in: path, required: true, schema: {type: string}}]
     post:
       summary: Give a user a new access key; the former one works for spec.rotationGrace
       parameters: [{name: revoke, in: query, description: 'End the former keys at once, with their sessions and logins', schema: {type: boolean}}]
       responses: {'200': {description: 'The user, with secretAccessKey', content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}, default: {$ref: '#/components/responses/Problem'}}
-  /storage/users/{user}/access:
+  '/storage/users/{user}/access':
     parameters: [{name: user, in: path, required: true, schema: {type: string}}]
     get:
-      summary: Tell whether a user may do something, and by which rule
+      summary: 'Tell whether a user may do something, and by which rule'
       parameters:
         - {name: action, in: query, required: true, schema: {enum: [read, write, admin]}}
         - {name: volume, in: query, required: true, schema: {type: string}}
         - {name: key, in: query, description: 'A key, or with "/" at its end everything below it; default: the whole volume', schema: {type: string}}
-      responses: {'200': {description: The answer, content: {application/json: {schema: {type: object, properties: {allowed: {type: boolean}, rule: {type: string}, publicAccess: {type: string, description: 'What opens the volume to everybody; empty if nothing does'}}}}}}, default: {$ref: '#/components/responses/Problem'}}
+      responses: {'200': {description: The answer, content: {application/json: {schema: {$ref: '#/components/schemas/UserVerdict'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /storage/notification-targets:
-    get: {summary: "List the receivers of S3's notifications, without their secrets", responses: {'200': {description: 'items, each with name, url and arn'}, default: {$ref: '#/components/responses/Problem'}}}
-  /storage/notification-targets/{name}:
+    get:
+      summary: 'List the receivers of S3''s notifications, without their secrets'
+      responses:
+        '200': {description: 'items, each with name, url and arn', content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/NotificationTarget'}}}}}}}
+        default: {$ref: '#/components/responses/Problem'}
+  '/storage/notification-targets/{name}':
     parameters: [{name: name, in: path, required: true, schema: {type: string}}]
     put:
       summary: Create or replace a receiver that the notification configuration of any bucket may name
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [url, secret], additionalProperties: false, properties: {url: {type: string}, secret: {type: string, minLength: 16}}}}}}
-      responses: {'200': {description: Replaced}, '201': {description: Created}, default: {$ref: '#/components/responses/Problem'}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewNotificationTarget'}}}}
+      responses:
+        '200': {description: Replaced, content: {application/json: {schema: {$ref: '#/components/schemas/NotificationTarget'}}}}
+        '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/NotificationTarget'}}}}
+        default: {$ref: '#/components/responses/Problem'}
     delete: {summary: Delete a receiver, responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
   /storage/whoami:
-    get: {summary: Show who sends this request, responses: {'200': {description: Name, rights and kind of credentials, content: {application/json: {schema: {$ref: '#/components/schemas/Caller'}}}}, default: {$ref: '#/components/responses/Problem'}}}
-  /kv/{volume}:
+    get:
+      summary: Show who sends this request
+      responses: {'200': {description: Name, rights and kind of credentials: null, content: {application/json: {schema: {$ref: '#/components/schemas/Caller'}}}}, default: {$ref: '#/components/responses/Problem'}}
+  '/kv/{volume}':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
-      summary: List keys with their values in byte order, as of one moment
+      summary: 'List keys with their values in byte order, as of one moment'
       parameters:
         - {$ref: '#/components/parameters/snapshot'}
         - {$ref: '#/components/parameters/at'}
@@ -305,18 +300,22 @@ paths:
         - {name: startAfter, in: query, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
         - {name: keysOnly, in: query, schema: {type: boolean}}
-      responses: {'200': {description: 'A page: items, truncated, next'}, default: {$ref: '#/components/responses/Problem'}}
+      responses: {'200': {description: 'A page: items, truncated, next', content: {application/json: {schema: {$ref: '#/components/schemas/KeyEntryPage'}}}}, default: {$ref: '#/components/responses/Problem'}}
     post:
       summary: 'Compare, then write and read up to 128 keys atomically'
-      parameters: [{name: op, in: query, required: true, schema: {enum: [txn]}}, {$ref: '#/components/parameters/idempotencyKey'}]
+      parameters: [{name: op, in: query, required: true, schema: {enum: [txn]}}, {$ref: '#/components/parameters/idempotencyKey'}, {$ref: '#/components/parameters/session'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Transaction'}}}}
-      responses: {'200': {description: 'succeeded, version, and one result for each operation of the branch that ran (then or else)'}, default: {$ref: '#/components/responses/Problem'}}
-  /kv/{volume}/{path}:
+      responses:
+        '200': {description: 'succeeded, version, and one result for each operation of the branch that ran (then or else)', content: {application/json: {schema: {$ref: '#/components/schemas/KeyTransactionOutcome'}}}}
+        default: {$ref: '#/components/responses/Problem'}
+  '/kv/{volume}/{path}':
     parameters: [{$ref: '#/components/parameters/volume'}, {$ref: '#/components/parameters/path'}]
     get:
       summary: 'Read a value as bytes, or with its version as JSON (Accept: application/json)'
       parameters: [{$ref: '#/components/parameters/snapshot'}, {$ref: '#/components/parameters/at'}, {$ref: '#/components/parameters/asOf'}]
-      responses: {'200': {description: The value; X-Moorage-Version and ETag name its version, content: {application/octet-stream: {}, application/json: {schema: {$ref: '#/components/schemas/KeyValue'}}}}, default: {$ref: '#/components/responses/Problem'}}
+      responses:
+        '200': {description: The value; X-Moorage-Version and ETag name its version, content: {application/octet-stream: {}, application/json: {schema: {$ref: '#/components/schemas/KeyValue'}}}}
+        default: {$ref: '#/components/responses/Problem'}
     put:
       summary: Write a value of at most 1 MiB
       parameters:
@@ -324,35 +323,42 @@ paths:
         - {name: If-Match, in: header, description: 'A version, or *', schema: {type: string}}
         - {name: If-None-Match, in: header, description: '*', schema: {type: string}}
         - {$ref: '#/components/parameters/idempotencyKey'}
+        - {$ref: '#/components/parameters/session'}
       requestBody: {content: {application/octet-stream: {}}}
       responses:
-        '201': {description: Created}
-        '200': {description: 'Replaced; previous is the old value', content: {application/json: {schema: {$ref: '#/components/schemas/Written'}}}}
+        '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Written'}}}}
+        '200': {description: Replaced; previous is the old value, content: {application/json: {schema: {$ref: '#/components/schemas/Written'}}}}
         default: {$ref: '#/components/responses/Problem'}
     post:
-      summary: Compare and swap a value, or increment a number
+      summary: 'Compare and swap a value, or increment a number'
       parameters:
         - {name: op, in: query, required: true, schema: {enum: [cas, increment]}}
         - {name: by, in: query, description: For increment, schema: {type: integer, default: 1}}
         - {$ref: '#/components/parameters/idempotencyKey'}
+        - {$ref: '#/components/parameters/session'}
       requestBody: {description: For cas, content: {application/json: {schema: {$ref: '#/components/schemas/Operation'}}}}
-      responses: {'200': {description: 'cas: swapped, version and, if not swapped, current; increment: number, version'}, default: {$ref: '#/components/responses/Problem'}}
+      responses:
+        '200': {description: 'cas: swapped, version and, if not swapped, current; increment: number, version', content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/KeyEntrySwapped'}, {$ref: '#/components/schemas/KeyEntryIncremented'}]}}}}
+        default: {$ref: '#/components/responses/Problem'}
     delete:
       summary: Delete a key; succeeds also if there is none
-      parameters: [{name: If-Match, in: header, schema: {type: string}}, {$ref: '#/components/parameters/idempotencyKey'}]
+      parameters: [{name: If-Match, in: header, schema: {type: string}}, {$ref: '#/components/parameters/idempotencyKey'}, {$ref: '#/components/parameters/session'}]
       responses: {'200': {description: existed, content: {application/json: {schema: {$ref: '#/components/schemas/Written'}}}}, default: {$ref: '#/components/responses/Problem'}}
-  /leases/{volume}:
+  '/leases/{volume}':
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
       summary: Grant a lease
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [ttlMs], additionalProperties: false, properties: {ttlMs: {type: integer, minimum: 1000, maximum: 86400000}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/LeaseRequest'}}}}
       responses: {'201': {description: Granted, content: {application/json: {schema: {$ref: '#/components/schemas/Lease'}}}}, default: {$ref: '#/components/responses/Problem'}}
-  /leases/{volume}/{lease}:
+      parameters: [{$ref: '#/components/parameters/session'}]
+  '/leases/{volume}/{lease}':
     parameters: [{$ref: '#/components/parameters/volume'}, {name: lease, in: path, required: true, schema: {type: string}}]
-    get: {summary: Show a lease and its keys, responses: {'200': {description: The lease}, default: {$ref: '#/components/responses/Problem'}}}
+    get: {summary: Show a lease and its keys, responses: {'200': {description: The lease, content: {application/json: {schema: {$ref: '#/components/schemas/Lease'}}}}, default: {$ref: '#/components/responses/Problem'}}}
     post: {summary: Renew a lease, responses: {'200': {description: Its time to live starts again, content: {application/json: {schema: {$ref: '#/components/schemas/Lease'}}}}, default: {$ref: '#/components/responses/Problem'}}}
-    delete: {summary: Revoke a lease and delete its keys, responses: {'200': {description: 'existed, deleted'}, default: {$ref: '#/components/responses/Problem'}}}
-  /changes/{volume}:
+    delete:
+      summary: Revoke a lease and delete its keys
+      responses: {'200': {description: 'existed, deleted', content: {application/json: {schema: {$ref: '#/components/schemas/LeaseRevoked'}}}}, default: {$ref: '#/components/responses/Problem'}}
+  '/changes/{volume}':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
       summary: 'Get the changes of files and keys in order, as a page or as a stream of events (Accept: text/event-stream)'
@@ -364,61 +370,62 @@ paths:
         - {name: keysOnly, in: query, schema: {type: boolean}}
         - {name: wait, in: query, description: 'How long to wait if there is no change: 0s to 60s', schema: {type: string, default: 0s}}
       responses:
-        '200': {description: 'items, next (the since of the next page), more, horizon', content: {application/json: {}, text/event-stream: {}}}
-        '410': {description: 'Changes up to the version in horizon were compacted'}
+        '200': {description: 'items, next (the since of the next page), more, horizon', content: {application/json: {schema: {$ref: '#/components/schemas/ChangeEventPage'}}, text/event-stream: {}}}
+        '410': {description: Changes up to the version in horizon were compacted}
         default: {$ref: '#/components/responses/Problem'}
-  /changes/{volume}/cursors:
+  '/changes/{volume}/cursors':
     parameters: [{$ref: '#/components/parameters/volume'}]
-    get: {summary: List cursors, responses: {'200': {description: items}, default: {$ref: '#/components/responses/Problem'}}}
-  /changes/{volume}/cursors/{name}:
+    get:
+      summary: List cursors
+      responses:
+        '200': {description: items, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Cursor'}}}}}}}
+        default: {$ref: '#/components/responses/Problem'}
+  '/changes/{volume}/cursors/{name}':
     parameters: [{$ref: '#/components/parameters/volume'}, {$ref: '#/components/parameters/name'}]
     put:
       summary: Create a cursor
-      requestBody: {required: true, content: {application/json: {schema: {type: object, additionalProperties: false, properties: {since: {type: string, default: now}, prefix: {type: string}}}}}}
-      responses: {'201': {description: 'name, position, prefix'}, default: {$ref: '#/components/responses/Problem'}}
-    get: {summary: Show a cursor, responses: {'200': {description: 'name, position, prefix'}, default: {$ref: '#/components/responses/Problem'}}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/CursorRequest'}}}}
+      responses: {'201': {description: 'name, position, prefix', content: {application/json: {schema: {$ref: '#/components/schemas/Cursor'}}}}, default: {$ref: '#/components/responses/Problem'}}
+    get: {summary: Show a cursor, responses: {'200': {description: 'name, position, prefix', content: {application/json: {schema: {$ref: '#/components/schemas/Cursor'}}}}, default: {$ref: '#/components/responses/Problem'}}}
     post:
       summary: Move a cursor behind the page that was processed
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [position], additionalProperties: false, properties: {position: {type: string, description: The next of that page}, from: {type: string, description: Only if the cursor is still at this position}}}}}}
-      responses: {'200': {description: 'name, position, prefix'}, '409': {description: Another reader moved it}, default: {$ref: '#/components/responses/Problem'}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/CursorMove'}}}}
+      responses:
+        '200': {description: 'name, position, prefix', content: {application/json: {schema: {$ref: '#/components/schemas/Cursor'}}}}
+        '409': {description: Another reader moved it}
+        default: {$ref: '#/components/responses/Problem'}
     delete: {summary: Delete a cursor, responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
-  /changes/{volume}/cursors/{name}/next:
+  '/changes/{volume}/cursors/{name}/next':
     parameters: [{$ref: '#/components/parameters/volume'}, {$ref: '#/components/parameters/name'}]
     get:
       summary: Get the changes behind a cursor without moving it
-      parameters:
-        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
-        - {name: keysOnly, in: query, schema: {type: boolean}}
-        - {name: wait, in: query, schema: {type: string, default: 0s}}
-      responses: {'200': {description: 'items, next, more, horizon, position'}, default: {$ref: '#/components/responses/Problem'}}
-  /changes/{volume}/webhooks:
+      parameters: [{name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}, {name: keysOnly, in: query, schema: {type: boolean}}, {name: wait, in: query, schema: {type: string, default: 0s}}]
+      responses: {'200': {description: 'items, next, more, horizon, position', content: {application/json: {schema: {$ref: '#/components/schemas/CursorPage'}}}}, default: {$ref: '#/components/responses/Problem'}}
+  '/changes/{volume}/webhooks':
     parameters: [{$ref: '#/components/parameters/volume'}]
-    get: {summary: List webhooks, responses: {'200': {description: items}, default: {$ref: '#/components/responses/Problem'}}}
-  /changes/{volume}/webhooks/{name}:
+    get:
+      summary: List webhooks
+      responses:
+        '200': {description: items, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Webhook'}}}}}}}
+        default: {$ref: '#/components/responses/Problem'}
+  '/changes/{volume}/webhooks/{name}':
     parameters: [{$ref: '#/components/parameters/volume'}, {$ref: '#/components/parameters/name'}]
     put:
-      summary: Create a webhook, which delivers changes to a URL, signed, at least once and in order
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              required: [url, secret]
-              additionalProperties: false
-              properties:
-                url: {type: string, format: uri}
-                secret: {type: string, minLength: 16}
-                prefix: {type: string}
-                format: {enum: [changes, s3], default: changes}
-                since: {type: string, default: now}
-      responses: {'201': {description: The webhook}, default: {$ref: '#/components/responses/Problem'}}
-    get: {summary: Show a webhook and its progress, responses: {'200': {description: 'name, url, prefix, format, position, delivered, failures, lastError, lastDeliveredAt, missedUpTo'}, default: {$ref: '#/components/responses/Problem'}}}
+      summary: 'Create a webhook, which delivers changes to a URL, signed, at least once and in order'
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/WebhookRequest'}}}}
+      responses: {'201': {description: The webhook, content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}, default: {$ref: '#/components/responses/Problem'}}
+    get:
+      summary: Show a webhook and its progress
+      responses:
+        '200': {description: 'name, url, prefix, format, position, delivered, failures, lastError, lastDeliveredAt, missedUpTo', content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
+        default: {$ref: '#/components/responses/Problem'}
     delete: {summary: Delete a webhook, responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
-  /log/{volume}:
+  '/log/{volume}':
     parameters: [{$ref: '#/components/parameters/volume'}]
-    get: {summary: 'Show leader, term and members with their indexes', responses: {'200': {description: 'leader, leaderAddress, term, members'}, default: {$ref: '#/components/responses/Problem'}}}
-  /log/{volume}/commands:
+    get:
+      summary: 'Show leader, term and members with their indexes'
+      responses: {'200': {description: 'leader, leaderAddress, term, members', content: {application/json: {schema: {$ref: '#/components/schemas/LogMembers'}}}}, default: {$ref: '#/components/responses/Problem'}}
+  '/log/{volume}/commands':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
       summary: 'Read committed commands, as a page or as a stream of events (Accept: text/event-stream)'
@@ -426,46 +433,43 @@ paths:
         - {name: since, in: query, description: 'oldest, or the index before the first command', schema: {type: string, default: oldest}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
       responses:
-        '200': {description: 'items, next, more, horizon', content: {application/json: {}, text/event-stream: {}}}
+        '200': {description: 'items, next, more, horizon', content: {application/json: {schema: {$ref: '#/components/schemas/LogItemPage'}}, text/event-stream: {}}}
         '410': {description: The log was compacted beyond this index}
         default: {$ref: '#/components/responses/Problem'}
     post:
-      summary: Submit a command, and wait until it is committed and applied
-      parameters: [{$ref: '#/components/parameters/idempotencyKey'}]
+      summary: 'Submit a command, and wait until it is committed and applied'
+      parameters: [{$ref: '#/components/parameters/idempotencyKey'}, {$ref: '#/components/parameters/session'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Operation'}}}}
-      responses: {'200': {description: 'index, succeeded, result'}, default: {$ref: '#/components/responses/Problem'}}
-  /log/{volume}/commands/{index}:
+      responses: {'200': {description: 'index, succeeded, result', content: {application/json: {schema: {$ref: '#/components/schemas/LogItemSubmitted'}}}}, default: {$ref: '#/components/responses/Problem'}}
+  '/log/{volume}/commands/{index}':
     parameters: [{$ref: '#/components/parameters/volume'}, {$ref: '#/components/parameters/index'}]
-    get: {summary: Show the command that was committed at an index, responses: {'200': {description: 'index, term, time, command'}, '410': {description: The log was compacted beyond this index}, default: {$ref: '#/components/responses/Problem'}}}
-  /log/{volume}/commands/{index}/commit:
+    get:
+      summary: Show the command that was committed at an index
+      responses:
+        '200': {description: 'index, term, time, command', content: {application/json: {schema: {$ref: '#/components/schemas/LogItem'}}}}
+        '410': {description: The log was compacted beyond this index}
+        default: {$ref: '#/components/responses/Problem'}
+  '/log/{volume}/commands/{index}/commit':
     parameters: [{$ref: '#/components/parameters/volume'}, {$ref: '#/components/parameters/index'}, {$ref: '#/components/parameters/wait'}]
-    get: {summary: Wait until an index is committed, responses: {'200': {description: 'committed: false if the wait ended before'}, default: {$ref: '#/components/responses/Problem'}}}
+    get:
+      summary: Wait until an index is committed
+      responses: {'200': {description: 'committed: false if the wait ended before', content: {application/json: {schema: {$ref: '#/components/schemas/LogItemCommitment'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /is_leader:
-    get: {summary: Tell whether commands can be committed now, responses: {'200': {description: The answer, content: {application/json: {schema: {type: object, properties: {is_leader: {type: boolean}}}}}}, default: {$ref: '#/components/responses/Problem'}}}
+    get:
+      summary: Tell whether commands can be committed now
+      responses: {'200': {description: The answer, content: {application/json: {schema: {$ref: '#/components/schemas/RaftCommitLeadership'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /submit:
     post:
       summary: 'Put, get, or compare and swap a key of kv.default-volume, and wait until the command is committed'
-      parameters: [{$ref: '#/components/parameters/idempotencyKey'}]
+      parameters: [{$ref: '#/components/parameters/idempotencyKey'}, {$ref: '#/components/parameters/session'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Submission'}}}}
       responses:
-        '200':
-          description: The command is committed and applied; the state of its key before that
-          content:
-            application/json:
-              schema:
-                type: object
-                properties:
-                  log_index: {type: integer}
-                  is_leader: {type: boolean}
-                  succeeded: {type: boolean, description: 'false: cas found another value'}
-                  existed: {type: boolean}
-                  value: {type: [string, 'null'], description: For get}
-                  previous_value: {type: [string, 'null'], description: For put and cas}
+        '200': {description: The command is committed and applied; the state of its key before that, content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/RaftCommitGot'}, {$ref: '#/components/schemas/RaftCommitReplaced'}]}}}}
         default: {$ref: '#/components/responses/Problem'}
   /wait_commit:
     post:
-      summary: Wait until an index is committed, and get its command
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [log_index], additionalProperties: false, properties: {log_index: {type: integer}, timeout_ms: {type: integer, minimum: 0, maximum: 60000, default: 10000}}}}}}
+      summary: 'Wait until an index is committed, and get its command'
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/RaftCommitWait'}}}}
       responses:
         '200': {description: The commit, content: {application/json: {schema: {$ref: '#/components/schemas/Commit'}}}}
         '504': {description: Not committed within the timeout}
@@ -483,99 +487,125 @@ paths:
       summary: Get up to 1000 commits after an index
       parameters: [{name: since_index, in: query, description: '0: from the oldest one in the log', schema: {type: integer, default: 0}}]
       responses:
-        '200': {description: Commits in order, content: {application/json: {schema: {type: object, properties: {commits: {type: array, items: {$ref: '#/components/schemas/Commit'}}, count: {type: integer}, more: {type: boolean}}}}}}
+        '200': {description: Commits in order, content: {application/json: {schema: {$ref: '#/components/schemas/RaftCommitPage'}}}}
         '410': {description: The log was compacted beyond this index}
         default: {$ref: '#/components/responses/Problem'}
   /storage/nodes:
-    get: {summary: List storage nodes, responses: {'200': {description: Nodes}}}
+    get: {summary: List storage nodes, responses: {'200': {description: Nodes, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Node'}}}}}}}}}
     post:
-      summary: Add a storage node, or change the number of storage nodes
+      summary: 'Add a storage node, or change the number of storage nodes'
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/NewNodes'}}}}
-      responses:
-        '202': {$ref: '#/components/responses/Scaling'}
-        '409': {description: Groups need more nodes}
-        default: {$ref: '#/components/responses/Problem'}
-  /storage/nodes/{node}:
+      responses: {'202': {$ref: '#/components/responses/Scaling'}, '409': {description: Groups need more nodes}, default: {$ref: '#/components/responses/Problem'}}
+  '/storage/nodes/{node}':
     parameters: [{$ref: '#/components/parameters/node'}]
-    get: {summary: Show a storage node, responses: {'200': {description: The node}, default: {$ref: '#/components/responses/Problem'}}}
+    get: {summary: Show a storage node, responses: {'200': {description: The node, content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}, default: {$ref: '#/components/responses/Problem'}}}
     patch:
       summary: Begin or end the maintenance of a storage node
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NodeChange'}}}}
-      responses: {'200': {description: The node}, '202': {description: Draining has started}, default: {$ref: '#/components/responses/Problem'}}
+      responses:
+        '200': {description: The node, content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        '202': {description: Draining has started, content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        default: {$ref: '#/components/responses/Problem'}
     put:
-      summary: Like PATCH, but without maintenance in the body it ends
+      summary: 'Like PATCH, but without maintenance in the body it ends'
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NodeChange'}}}}
-      responses: {'200': {description: The node}, '202': {description: Draining has started}, default: {$ref: '#/components/responses/Problem'}}
+      responses:
+        '200': {description: The node, content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        '202': {description: Draining has started, content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}
+        default: {$ref: '#/components/responses/Problem'}
     delete:
       summary: Drain and then remove the last storage node
-      responses: {'202': {$ref: '#/components/responses/Scaling'}, '409': {description: Another node is the last one, or groups need this one}, default: {$ref: '#/components/responses/Problem'}}
-  /storage/nodes/{node}/cordon:
+      responses: {'202': {$ref: '#/components/responses/Scaling'}, '409': {description: Another node is the last one, or groups need this one: null}, default: {$ref: '#/components/responses/Problem'}}
+  '/storage/nodes/{node}/cordon':
     parameters: [{$ref: '#/components/parameters/node'}]
-    post: {summary: Cordon a storage node (it gets no new replicas), responses: {'200': {description: The node}, default: {$ref: '#/components/responses/Problem'}}}
-  /storage/nodes/{node}/uncordon:
+    post:
+      summary: Cordon a storage node (it gets no new replicas)
+      responses: {'200': {description: The node, content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}, default: {$ref: '#/components/responses/Problem'}}
+  '/storage/nodes/{node}/uncordon':
     parameters: [{$ref: '#/components/parameters/node'}]
-    post: {summary: Uncordon a storage node, responses: {'200': {description: The node}, default: {$ref: '#/components/responses/Problem'}}}
-  /storage/nodes/{node}/drain:
+    post: {summary: Uncordon a storage node, responses: {'200': {description: The node, content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}, default: {$ref: '#/components/responses/Problem'}}}
+  '/storage/nodes/{node}/drain':
     parameters: [{$ref: '#/components/parameters/node'}]
-    post: {summary: Drain a storage node (move its leaderships and replicas to others), responses: {'202': {description: Draining has started}, default: {$ref: '#/components/responses/Problem'}}}
+    post:
+      summary: Drain a storage node (move its leaderships and replicas to others)
+      responses: {'202': {description: Draining has started, content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /storage/groups:
-    get: {summary: 'List Raft groups and their replicas, as the storage nodes report them', responses: {'200': {description: Groups}}}
-  /storage/groups/{group}:
+    get:
+      summary: 'List Raft groups and their replicas, as the storage nodes report them'
+      responses: {'200': {description: Groups, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Group'}}}}}}}}
+  '/storage/groups/{group}':
     parameters: [{$ref: '#/components/parameters/group'}]
-    get: {summary: Show a Raft group, responses: {'200': {description: The group}, default: {$ref: '#/components/responses/Problem'}}}
-  /storage/groups/{group}/members:
+    get: {summary: Show a Raft group, responses: {'200': {description: The group, content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}, default: {$ref: '#/components/responses/Problem'}}}
+  '/storage/groups/{group}/members':
     parameters: [{$ref: '#/components/parameters/group'}, {$ref: '#/components/parameters/force'}, {$ref: '#/components/parameters/wait'}]
     post:
       summary: Add a storage node to the members of a group
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/GroupMember'}}}}
-      responses: {'200': {description: The node is a member}, '202': {description: The node is still copying the group}, default: {$ref: '#/components/responses/Problem'}}
-  /storage/groups/{group}/members/{node}:
+      responses:
+        '200': {description: The node is a member, content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        '202': {description: The node is still copying the group, content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        default: {$ref: '#/components/responses/Problem'}
+  '/storage/groups/{group}/members/{node}':
     parameters: [{$ref: '#/components/parameters/group'}, {$ref: '#/components/parameters/node'}, {$ref: '#/components/parameters/force'}, {$ref: '#/components/parameters/wait'}]
-    delete: {summary: Remove a storage node from the members of a group, responses: {'200': {description: The node is not a member}, '202': {description: Removal has started}, default: {$ref: '#/components/responses/Problem'}}}
-  /storage/groups/{group}/leader:
+    delete:
+      summary: Remove a storage node from the members of a group
+      responses:
+        '200': {description: The node is not a member, content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        '202': {description: Removal has started, content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        default: {$ref: '#/components/responses/Problem'}
+  '/storage/groups/{group}/leader':
     parameters: [{$ref: '#/components/parameters/group'}, {$ref: '#/components/parameters/wait'}]
     post:
       summary: Transfer leadership to a member
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/GroupMember'}}}}
-      responses: {'200': {description: The member leads}, '202': {description: The transfer has started}, default: {$ref: '#/components/responses/Problem'}}
-  /storage/groups/{group}/recovery:
+      responses:
+        '200': {description: The member leads, content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        '202': {description: The transfer has started, content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
+        default: {$ref: '#/components/responses/Problem'}
+  '/storage/groups/{group}/recovery':
     parameters: [{$ref: '#/components/parameters/group'}]
     post:
       summary: 'Recover a group that has lost its majority permanently, or show what that would lose'
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/GroupRecovery'}}}}
-      responses: {'200': {description: 'What is lost, and if the group was recovered, its new id'}, default: {$ref: '#/components/responses/Problem'}}
+      responses:
+        '200': {description: 'What is lost, and if the group was recovered, its new id', content: {application/json: {schema: {$ref: '#/components/schemas/GroupRecoveryPlan'}}}}
+        default: {$ref: '#/components/responses/Problem'}
   /storage/jobs:
     get:
-      summary: List the background jobs of the mover; failing ones first, then by priority
+      summary: 'List the background jobs of the mover; failing ones first, then by priority'
       parameters:
         - {name: volume, in: query, description: Only the jobs of this volume, schema: {type: string}}
         - {name: kind, in: query, description: 'Only jobs of this kind, such as backup; the refusal of another value lists all kinds', schema: {type: string}}
         - {name: all, in: query, description: Also idle jobs, schema: {type: boolean, default: false}}
-      responses:
-        '200': {description: Jobs, content: {application/json: {schema: {$ref: '#/components/schemas/Jobs'}}}}
-        '503': {description: The mover does not answer}
-        default: {$ref: '#/components/responses/Problem'}
+      responses: {'200': {description: Jobs, content: {application/json: {schema: {$ref: '#/components/schemas/Jobs'}}}}, '503': {description: The mover does not answer}, default: {$ref: '#/components/responses/Problem'}}
   /storage/busiest:
     get:
-      summary: List the volumes, users and keys with the most traffic on this API server in the last 30 to 60 s
-      parameters:
-        - {name: by, in: query, schema: {enum: [requests, bytes], default: requests}}
-        - {name: limit, in: query, description: Items of each list, schema: {type: integer, minimum: 1, maximum: 100, default: 10}}
-      responses:
-        '200': {description: The busiest first, content: {application/json: {schema: {$ref: '#/components/schemas/Busiest'}}}}
-        default: {$ref: '#/components/responses/Problem'}
+      summary: 'List the volumes, users and keys with the most traffic on this API server in the last 30 to 60 s'
+      parameters: [{name: by, in: query, schema: {enum: [requests, bytes], default: requests}}, {name: limit, in: query, description: Items of each list, schema: {type: integer, minimum: 1, maximum: 100, default: 10}}]
+      responses: {'200': {description: The busiest first, content: {application/json: {schema: {$ref: '#/components/schemas/Busiest'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /storage/health:
-    get: {summary: 'Report the health of the cluster: volumes, replicas, lag, leaders, nodes, low disk space', responses: {'200': {description: The report}}}
+    get:
+      summary: 'Report the health of the cluster: volumes, replicas, lag, leaders, nodes, low disk space'
+      responses: {'200': {description: The report, content: {application/json: {schema: {$ref: '#/components/schemas/HealthReport'}}}}}
   /storage/health/live:
-    get: {summary: Liveness probe, security: [], responses: {'200': {description: The process is alive}}}
+    get: {summary: Liveness probe, security: [], responses: {'200': {description: The process is alive, content: {application/json: {schema: {$ref: '#/components/schemas/HealthReportProbe'}}}}}}
   /storage/health/ready:
-    get: {summary: Readiness probe, security: [], responses: {'200': {description: A leader of the cluster answers this server}, '503': {description: 'Not ready, with the reason'}}}
+    get:
+      summary: Readiness probe
+      security: []
+      responses:
+        '200': {description: A leader of the cluster answers this server, content: {application/json: {schema: {$ref: '#/components/schemas/HealthReportProbe'}}}}
+        '503': {description: 'Not ready, with the reason', content: {application/json: {schema: {$ref: '#/components/schemas/HealthReportProbe'}}}}
   /storage/metrics:
     get: {summary: Get metrics for Prometheus, responses: {'200': {description: Text}}}
   /storage/config:
-    get: {summary: Show the effective configuration, responses: {'200': {description: Values}}}
-    patch: {summary: Change settings that can change at run time, responses: {'200': {description: Values}, default: {$ref: '#/components/responses/Problem'}}}
-    put: {summary: 'Like PATCH, but settings that the body lacks return to what the server was started with', responses: {'200': {description: Values}, default: {$ref: '#/components/responses/Problem'}}}
+    get: {summary: Show the effective configuration, responses: {'200': {description: Values, content: {application/json: {schema: {$ref: '#/components/schemas/ServerSettings'}}}}}}
+    patch:
+      summary: Change settings that can change at run time
+      responses: {'200': {description: Values, content: {application/json: {schema: {$ref: '#/components/schemas/ServerSettings'}}}}, default: {$ref: '#/components/responses/Problem'}}
+    put:
+      summary: 'Like PATCH, but settings that the body lacks return to what the server was started with'
+      responses: {'200': {description: Values, content: {application/json: {schema: {$ref: '#/components/schemas/ServerSettings'}}}}, default: {$ref: '#/components/responses/Problem'}}
 components:
   securitySchemes:
     accessKey: {type: http, scheme: basic, description: Access key id as the user name and its secret as the password}
@@ -585,7 +615,7 @@ components:
     volume: {name: volume, in: path, required: true, schema: {type: string, maxLength: 63, pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$'}}
     path: {name: path, in: path, required: true, description: 'Percent-encoded key, 1 to 1024 bytes of UTF-8; "/" is not encoded', schema: {type: string}}
     wait: {name: wait, in: query, description: 'How long to wait for the effect: 0s to 60s', schema: {type: string, default: 10s}}
-    idempotencyKey: {name: Idempotency-Key, in: header, description: 'A repeated request with the same key and body takes effect once', schema: {type: string, pattern: '^[!-~]{1,255}$'}}
+    idempotencyKey: {name: Idempotency-Key, in: header, description: A repeated request with the same key and body takes effect once, schema: {type: string, pattern: '^[!-~]{1,255}$'}}
     snapshot: {name: snapshot, in: query, description: Read or copy from this snapshot, schema: {type: string}}
     at: {name: at, in: query, description: 'Read or copy from this moment of the history window: 2026-12-17T10:00Z, -15m, 2026-12-17 (UTC unless it has a zone)', schema: {type: string}}
     asOf: {name: asOf, in: query, description: Read or copy from the state of this version; a snapshot or the history window must retain it, schema: {type: string}}
@@ -594,18 +624,22 @@ components:
     node: {name: node, in: path, required: true, schema: {type: string}}
     group: {name: group, in: path, required: true, schema: {type: string, format: uuid}}
     force: {name: force, in: query, description: 'Also if the operator may revert the change, or members are not complete; never without a majority that is up to date', schema: {type: boolean, default: false}}
+    session:
+      name: X-Moorage-Session
+      in: header
+      description: 'ID NUMBER DOUBT: the write of this number in a session takes effect once. DOUBT is 1 if an earlier attempt may have taken effect, else 0'
+      schema: {type: string, pattern: '^[!-~]{1,64} [1-9][0-9]{0,17} [01]$'}
   responses:
     Problem: {description: A problem document, content: {application/problem+json: {schema: {$ref: '#/components/schemas/Problem'}}}}
-    Accepted:
-      description: Accepted; the Link with the relation monitor shows the progress
-      headers: {Link: {schema: {type: string}}}
-      content: {application/json: {schema: {$ref: '#/components/schemas/Volume'}}}
+    Accepted: {description: Accepted; the Link with the relation monitor shows the progress, headers: {Link: {schema: {type: string}}}, content: {application/json: {schema: {$ref: '#/components/schemas/Volume'}}}}
     Scaling:
-      description: The storage node that comes or goes last. Its Location shows the progress, and answers 404 once the node is removed
+      description: 'The storage node that comes or goes last. Its Location shows the progress, and answers 404 once the node is removed'
       headers: {Location: {schema: {type: string}}}
+      content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}
     Listing: {description: A page, content: {application/json: {schema: {$ref: '#/components/schemas/Listing'}}}}
   schemas:
     Submission:
+      x-record: RaftCommit.Submission
       type: object
       required: [kind, key]
       additionalProperties: false
@@ -614,24 +648,15 @@ components:
         key: {type: string}
         value: {type: string, description: For put and cas}
         compare_value: {type: [string, 'null'], description: 'For cas: the expected value; null: the key must be absent'}
-    Commit:
-      type: object
-      properties:
-        index: {type: integer}
-        term: {type: integer}
-        command: {type: object, description: 'As submitted: kind, key, value, compare_value'}
-    GroupMember:
-      type: object
-      required: [node]
-      properties:
-        node: {type: string, description: 'Name of a storage node, or its id (name.incarnation)'}
+    Commit: {x-record: RaftCommit, type: object, properties: {index: {type: integer}, term: {type: integer}, command: {type: object, description: 'As submitted: kind, key, value, compare_value'}}}
+    GroupMember: {x-record: GroupInfo.NodeChoice, type: object, required: [node], properties: {node: {type: string, description: 'Name of a storage node, or its id (name.incarnation)'}}}
     GroupRecovery:
+      x-record: GroupInfo.Recovery
       type: object
       required: [lost]
-      properties:
-        lost: {type: array, description: Names or ids of all members that are lost permanently, items: {type: string}}
-        acceptDataLoss: {type: boolean, default: false, description: 'false: only show the plan'}
+      properties: {lost: {type: array, description: Names or ids of all members that are lost permanently, items: {type: string}}, acceptDataLoss: {type: boolean, default: false, description: 'false: only show the plan'}}
     NewUser:
+      x-record: UserInfo.Request
       type: object
       required: [name]
       properties:
@@ -642,32 +667,30 @@ components:
         accessKeyId: {type: string, description: 'With secretAccessKey: a key from another store. Default: a random one'}
         secretAccessKey: {type: string}
     Grant:
+      x-record: UserInfo.Grant
       type: object
       required: [volume, access]
       properties:
         volume: {type: string, description: 'Name of a volume, or * for all'}
         prefix: {type: string, description: 'Only this key and what is below it; with * at its end, all keys that start so'}
         access: {type: string, enum: [ReadOnly, ReadWrite, Admin, Owner]}
-    Subject:
-      type: object
-      required: [kind, name]
-      properties:
-        kind: {type: string, enum: [User, Group, ServiceAccount]}
-        name: {type: string, description: 'Of a ServiceAccount: NAMESPACE/NAME'}
+    Subject: {x-record: UserInfo.Subject, type: object, required: [kind, name], properties: {kind: {type: string, enum: [User, Group, ServiceAccount]}, name: {type: string, description: 'Of a ServiceAccount: NAMESPACE/NAME'}}}
     User:
+      x-record: UserInfo
       type: object
       properties:
         name: {type: string}
         accessKeyId: {type: string}
-        secretAccessKey: {type: string}
         suspended: {type: boolean}
-        subjects: {type: array, items: {$ref: '#/components/schemas/Subject'}}
         clusterRole: {$ref: '#/components/schemas/ClusterRole'}
         grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}
+        subjects: {type: array, items: {$ref: '#/components/schemas/Subject'}}
         rateLimits: {$ref: '#/components/schemas/RateLimits'}
         createdAt: {type: string, format: date-time}
+        secretAccessKey: {type: string}
     ClusterRole: {type: string, enum: [None, Metrics, Viewer, Operator, Admin], default: None}
     Caller:
+      x-record: UserInfo.Sender
       type: object
       properties:
         name: {type: string}
@@ -677,61 +700,58 @@ components:
         rateLimits: {$ref: '#/components/schemas/RateLimits'}
         credential: {type: string}
     NewVolume:
+      x-record: NewVolume
       type: object
       required: [name]
       additionalProperties: false
       properties:
         name: {type: string}
         replicas: {type: integer, description: Odd; the default is that of the cluster's groups or of the cloned volume}
-        historyWindowSeconds: {type: integer, minimum: 0, maximum: 31536000, description: How long every earlier state stays readable}
-        changes: {$ref: '#/components/schemas/ChangeRetention'}
-        encryption: {$ref: '#/components/schemas/KeyChoice'}
         cloneFrom:
           type: object
-          description: The state with which the volume begins; without snapshot and at, the present one. Needs the rights to read the whole source and to take snapshots of it
+          description: 'The state with which the volume begins; without snapshot and at, the present one. Needs the rights to read the whole source and to take snapshots of it'
           required: [volume]
           additionalProperties: false
-          properties:
-            volume: {type: string}
-            snapshot: {type: string}
-            at: {type: string, description: 'A moment of the history window, such as 2026-12-17T10:00Z or -15m'}
+          properties: {volume: {type: string}, snapshot: {type: string}, at: {type: string, description: 'A moment of the history window, such as 2026-12-17T10:00Z or -15m'}}
         quota: {$ref: '#/components/schemas/Quota'}
-        rateLimits: {$ref: '#/components/schemas/RateLimits'}
         consistency: {enum: [strong, quorum, eventual]}
-        compression: {enum: [none, lz4, zstd], description: 'If omitted, lz4 for a new volume, else unchanged'}
-        deduplication: {type: boolean}
-        erasureCoding: {type: string, description: 'auto, off, or k+m such as 4+2. Refused if the cluster has too few nodes. If omitted, off for a new volume, else unchanged'}
-        mountable: {type: boolean, description: The keys form a tree that can be mounted. Cannot be turned off}
         labels: {type: object, additionalProperties: {type: string}}
-    VolumeChange:
-      type: object
-      additionalProperties: false
-      properties:
-        encryption: {$ref: '#/components/schemas/KeyChoice'}
-        historyWindowSeconds: {type: integer, minimum: 0, maximum: 31536000, description: 'How long every earlier state stays readable. PUT without it keeps the window'}
         changes: {$ref: '#/components/schemas/ChangeRetention'}
-        quota: {$ref: '#/components/schemas/Quota'}
-        rateLimits: {$ref: '#/components/schemas/RateLimits'}
-        consistency: {enum: [strong, quorum, eventual]}
+        historyWindowSeconds: {type: integer, minimum: 0, maximum: 31536000, description: How long every earlier state stays readable}
         compression: {enum: [none, lz4, zstd], description: 'If omitted, lz4 for a new volume, else unchanged'}
         deduplication: {type: boolean}
         erasureCoding: {type: string, description: 'auto, off, or k+m such as 4+2. Refused if the cluster has too few nodes. If omitted, off for a new volume, else unchanged'}
+        encryption: {$ref: '#/components/schemas/KeyChoice'}
+        rateLimits: {$ref: '#/components/schemas/RateLimits'}
         mountable: {type: boolean, description: The keys form a tree that can be mounted. Cannot be turned off}
-        labels: {type: object, additionalProperties: {type: string}}
-    NewSnapshot:
+    VolumeChange:
+      x-record: VolumeChanges
       type: object
       additionalProperties: false
       properties:
-        name: {type: string, pattern: '^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$', description: 'Default: the time in UTC'}
+        quota: {$ref: '#/components/schemas/Quota'}
+        consistency: {enum: [strong, quorum, eventual]}
+        labels: {type: object, additionalProperties: {type: string}}
+        changes: {$ref: '#/components/schemas/ChangeRetention'}
+        historyWindowSeconds: {type: integer, minimum: 0, maximum: 31536000, description: How long every earlier state stays readable. PUT without it keeps the window}
+        compression: {enum: [none, lz4, zstd], description: 'If omitted, lz4 for a new volume, else unchanged'}
+        deduplication: {type: boolean}
+        erasureCoding: {type: string, description: 'auto, off, or k+m such as 4+2. Refused if the cluster has too few nodes. If omitted, off for a new volume, else unchanged'}
+        encryption: {$ref: '#/components/schemas/KeyChoice'}
+        rateLimits: {$ref: '#/components/schemas/RateLimits'}
+        mountable: {type: boolean, description: The keys form a tree that can be mounted. Cannot be turned off}
+    NewSnapshot: {x-record: SnapshotInfo.Request, type: object, additionalProperties: false, properties: {name: {type: string, pattern: '^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$', description: 'Default: the time in UTC'}}}
     ExclusiveMount:
+      x-record: ExclusiveMountInfo
       type: object
       properties:
         lease: {type: string}
-        directory: {type: string, description: 'Ends with "/"; empty for the whole volume'}
+        directory: {type: string, description: Ends with "/"; empty for the whole volume}
         holder: {type: string, description: 'The name that the mount gave itself, and its user'}
         since: {type: string, format: date-time}
         remainingMs: {type: integer, format: int64, description: Until the lease runs out unless the mount renews it}
     Snapshot:
+      x-record: SnapshotInfo
       type: object
       properties:
         name: {type: string}
@@ -744,6 +764,7 @@ components:
         exclusiveBytes: {type: integer, description: Only when one snapshot is shown. Space on each replica that deleting it would free}
         exclusiveBytesComplete: {type: boolean, description: 'If false, the history was too long to read, and exclusiveBytes is a lower bound'}
     Difference:
+      x-record: StateDifference.Item
       type: object
       properties:
         key: {type: string}
@@ -752,6 +773,7 @@ components:
         to: {type: object, properties: {size: {type: integer}, version: {type: string}}}
         contentId: {type: string, description: A removed and an added file with the same id are a rename}
     Restore:
+      x-record: StateRestore
       type: object
       required: [from]
       additionalProperties: false
@@ -760,45 +782,34 @@ components:
         path: {type: string, description: 'A file, or a directory with "/" at its end; default: the whole volume'}
         undoSnapshot: {type: string, description: 'Name for the snapshot of the present state; default: before-restore-TIME'}
         allowMissing: {type: boolean, description: 'Remove the path if the state lacks it; default: answer 404'}
-    NewNodes:
-      type: object
-      additionalProperties: false
-      properties:
-        count: {type: integer, minimum: 1, description: 'Number of storage nodes; default: one more than now'}
-    NodeChange:
-      type: object
-      additionalProperties: false
-      properties:
-        maintenance: {enum: [none, cordoned, drained], description: 'PUT without it: none'}
+    NewNodes: {x-record: NodeStatus.Scaling, type: object, additionalProperties: false, properties: {count: {type: integer, minimum: 1, description: 'Number of storage nodes; default: one more than now'}}}
+    NodeChange: {x-record: NodeStatus.Changes, type: object, additionalProperties: false, properties: {maintenance: {enum: [none, cordoned, drained], description: 'PUT without it: none'}}}
     ChangeRetention:
+      x-record: VolumeChanges.NewRetention
       type: object
       description: How much of the change feed is retained
       properties:
         maxCount: {type: integer, minimum: 0, maximum: 100000000, default: 100000, description: '0: no changes'}
         maxValueBytes: {type: integer, minimum: 1024, default: 67108864, description: Of values that have been overwritten or deleted since}
     RateLimits:
+      x-record: RequestRates.Changes
       type: object
       description: 'Each API server allows the whole rate. 0: no limit'
       additionalProperties: false
       properties:
         requestsPerSecond: {type: integer, minimum: 0, maximum: 1000000000}
-        bytesPerSecond: {type: [integer, string], description: 'Uploads and downloads together; 0 or at least 1024. Requests may have a size such as 50MiB'}
+        bytesPerSecond: {type: [integer, string], description: Uploads and downloads together; 0 or at least 1024. Requests may have a size such as 50MiB}
     Busiest:
+      x-record: BusiestNames
       type: object
       properties:
         volumes: {type: array, items: {$ref: '#/components/schemas/Traffic'}}
         users: {type: array, items: {$ref: '#/components/schemas/Traffic'}}
-        keys: {type: array, description: Only keys that the caller may list and read, items: {$ref: '#/components/schemas/Traffic'}}
-    Traffic:
-      type: object
-      properties:
-        name: {type: string, description: Of a volume or a user}
-        volume: {type: string, description: Of a key}
-        key: {type: string}
-        requestsPerSecond: {type: number}
-        bytesPerSecond: {type: integer}
-    Quota: {type: object, properties: {bytes: {type: integer, minimum: 0}, entries: {type: integer, minimum: 0}}}
+        keys: {type: array, description: Only keys that the caller may list and read, items: {type: object, properties: {volume: {type: string}, key: {type: string}, requestsPerSecond: {type: number}, bytesPerSecond: {type: integer}}}}
+    Traffic: {x-record: BusiestNames.Named, type: object, properties: {name: {type: string, description: Of a volume or a user}, requestsPerSecond: {type: number}, bytesPerSecond: {type: integer}}}
+    Quota: {x-record: VolumeChanges.NewQuota, type: object, properties: {bytes: {type: integer, minimum: 0}, entries: {type: integer, minimum: 0}}}
     Volume:
+      x-record: VolumeInfo
       type: object
       properties:
         name: {type: string}
@@ -806,6 +817,9 @@ components:
         group: {type: [string, 'null'], format: uuid, description: null until the volume has been created}
         replicas: {type: integer}
         consistency: {enum: [strong, quorum, eventual]}
+        versioning: {enum: [disabled, enabled, suspended], description: Of S3; spec.versioning of the Volume resource}
+        quota: {$ref: '#/components/schemas/Quota'}
+        rateLimits: {$ref: '#/components/schemas/RateLimits'}
         compression: {enum: [none, lz4, zstd]}
         deduplication: {type: boolean}
         erasureCoding: {type: string, description: 'auto, off, or k+m'}
@@ -815,31 +829,30 @@ components:
             code: {type: [string, 'null'], description: The erasure code in effect}
             codedBytes: {type: integer, description: The part of usage.storedBytes that is stored as shards}
             savedBytes: {type: integer, description: Disk space that copies would take in addition}
-            bytes: {type: object, description: What may be lost now without losing a byte, properties: {disks: {type: integer}, zones: {type: integer}}}
-            names: {type: object, description: What may be lost now without stopping the volume, properties: {disks: {type: integer}, zones: {type: integer}}}
+            bytes: {$ref: '#/components/schemas/Losses'}
+            names: {$ref: '#/components/schemas/Losses'}
         mountable: {type: boolean}
-        publicAccess: {type: string, description: 'Only in answers to GET: what opens the volume to everybody; empty if nothing does'}
-        tree: {type: object, description: 'Only if mountable', properties: {ready: {type: boolean}, misfits: {type: integer, description: Keys that did not fit into the tree when it was built}}}
-        versioning: {enum: [disabled, enabled, suspended], description: 'Of S3; spec.versioning of the Volume resource'}
-        quota: {$ref: '#/components/schemas/Quota'}
-        rateLimits: {$ref: '#/components/schemas/RateLimits'}
+        tree: {type: object, description: Only if mountable, properties: {ready: {type: boolean}, misfits: {type: integer, description: Keys that did not fit into the tree when it was built}}}
         changes: {$ref: '#/components/schemas/ChangeRetention'}
-        labels: {type: object, additionalProperties: {type: string}}
-        createdAt: {type: string, format: date-time}
-        version: {type: string}
         historyWindowSeconds: {type: integer}
-        encryption: {type: object, description: Absent if the volume is not encrypted, properties: {keySecret: {type: [string, 'null']}, keyGeneration: {type: integer}, ready: {type: boolean}, reason: {type: string}, message: {type: string}}}
         historySince: {type: [string, 'null'], format: date-time, description: The oldest moment that can be read}
-        usage: {type: object}
-        status: {type: object, properties: {phase: {enum: [Ready, Degraded, Unavailable, Pending, Deleting, Deleted]}, reason: {type: string}, replicas: {type: array, items: {type: object}}}}
+        labels: {type: object, additionalProperties: {type: string}}
+        encryption: {type: object, description: Absent if the volume is not encrypted, properties: {keySecret: {type: [string, 'null']}, keyGeneration: {type: integer}, ready: {type: boolean}, reason: {type: string}, message: {type: string}}}
+        createdAt: {type: [string, 'null'], format: date-time}
+        version: {type: string}
+        usage: {type: object, properties: {entries: {type: integer}, bytes: {type: integer}, storedBytes: {type: integer}, coldBytes: {type: integer}, borrowedBytes: {type: integer}, extents: {type: integer}, outdatedExtents: {type: integer}, historyEntries: {type: integer}}}
+        status:
+          type: object
+          properties: {phase: {enum: [Ready, Degraded, Unavailable, Pending, Deleting, Deleted]}, reason: {type: string}, replicas: {type: array, items: {type: object, properties: {node: {type: string}, nodeId: {type: string}, role: {type: string}, lag: {type: integer}, missingExtents: {type: integer}, state: {type: string}}}}}
+        publicAccess: {type: string, description: 'Only in answers to GET: what opens the volume to everybody; empty if nothing does'}
     KeyChoice:
+      x-record: VolumeChanges.KeyChoice
       type: object
       description: The keys of an encrypted volume. Omitted fields stay as they are
       additionalProperties: false
-      properties:
-        keySecret: {type: string, description: Secret whose entry masterKey is the wrapping key}
-        keyGeneration: {type: integer, minimum: 1, description: A higher number replaces the data key}
+      properties: {keySecret: {type: string, description: Secret whose entry masterKey is the wrapping key}, keyGeneration: {type: integer, minimum: 1, description: A higher number replaces the data key}}
     Entry:
+      x-record: FileInfo
       type: object
       properties:
         key: {type: string}
@@ -852,9 +865,13 @@ components:
         modifiedAt: {type: string, format: date-time}
         metadata: {type: object, additionalProperties: {type: string}}
         digests: {type: object, additionalProperties: {type: string}}
-        posix: {type: object, description: 'In a mountable volume: type, mode, modeInherited, mtime, and the fields of Ownership'}
-        content: {type: string, description: 'In base64; only in lists with contents=true'}
+        posix:
+          type: object
+          description: 'In a mountable volume: type, mode, modeInherited, mtime, and the fields of Ownership'
+          properties: {type: {type: string}, mode: {type: string}, modeInherited: {type: boolean}, uid: {type: integer}, gid: {type: integer}, mtime: {type: string, format: date-time}, attributes: {type: object, additionalProperties: {type: string}}}
+        content: {type: string, description: In base64; only in lists with contents=true}
     Ownership:
+      x-record: PosixOwner
       type: object
       description: Only for mountable volumes
       additionalProperties: false
@@ -864,6 +881,7 @@ components:
         gid: {type: integer, minimum: 0, maximum: 4294967294}
         attributes: {type: object, description: 'Values in base64, by names that begin with "user."; 16 KiB in all', additionalProperties: {type: string}}
     BatchFile:
+      x-record: FileBatch.Item
       type: object
       additionalProperties: false
       required: [key]
@@ -875,6 +893,7 @@ components:
         metadata: {type: object, additionalProperties: {type: string}}
         posix: {$ref: '#/components/schemas/Ownership'}
     Listing:
+      x-record: FileListing
       type: object
       properties:
         prefix: {type: string}
@@ -884,6 +903,7 @@ components:
         truncated: {type: boolean}
         next: {type: string}
     KeyValue:
+      x-record: KeyEntry
       type: object
       properties:
         key: {type: string}
@@ -891,18 +911,14 @@ components:
         size: {type: integer}
         lease: {type: string}
         contentType: {type: string}
+        encrypted: {type: boolean}
+        valueOmitted: {type: boolean, description: 'The entry is a large file, or this is the response to a retried request'}
         value: {type: string, description: The value if it is UTF-8 text}
         valueBase64: {type: string, description: The value if it is not UTF-8 text}
-        valueOmitted: {type: boolean, description: 'The entry is a large file, or this is the response to a retried request'}
-    Written:
-      type: object
-      properties:
-        key: {type: string}
-        version: {type: string}
-        existed: {type: boolean}
-        previous: {$ref: '#/components/schemas/KeyValue'}
-    Lease: {type: object, properties: {lease: {type: string}, ttlMs: {type: integer}, remainingMs: {type: integer}, keyCount: {type: integer}}}
+    Written: {x-record: KeyEntry.Written, type: object, properties: {key: {type: string}, version: {type: string}, existed: {type: boolean}, previous: {$ref: '#/components/schemas/KeyValue'}}}
+    Lease: {x-record: LeaseInfo, type: object, properties: {lease: {type: string}, ttlMs: {type: integer}, remainingMs: {type: integer}, keyCount: {type: integer}, keys: {type: array, items: {type: string}}}}
     Operation:
+      x-record: KeyOperation
       type: object
       description: Values are text or base64; versions and leases are strings or numbers
       additionalProperties: false
@@ -923,34 +939,22 @@ components:
         expectedVersion: {type: string}
         expectedAbsent: {type: boolean}
     Transaction:
+      x-record: KeyTransaction
       type: object
       additionalProperties: false
       properties:
-        compare:
-          type: array
-          maxItems: 128
-          items:
-            type: object
-            required: [key]
-            description: Has exactly one of value, version, exists, size and lease
-            properties:
-              key: {type: string}
-              relation: {enum: [equal, notEqual, less, greater], default: equal}
-              value: {type: string}
-              valueBase64: {type: string}
-              version: {type: string}
-              exists: {type: boolean}
-              size: {type: integer}
-              lease: {type: string}
+        compare: {type: array, maxItems: 128, items: {$ref: '#/components/schemas/Comparison'}}
         then: {type: array, maxItems: 128, items: {$ref: '#/components/schemas/Operation'}}
         else: {type: array, maxItems: 128, items: {$ref: '#/components/schemas/Operation'}}
     Jobs:
+      x-record: JobInfo.Listing
       type: object
       properties:
         budgetBytesPerSecond: {type: integer, description: 'For all jobs together; 0: no data is relocated, and other jobs are not paced'}
         total: {type: integer, description: 'Jobs that match, also those beyond the limit of items'}
         items: {type: array, maxItems: 1000, items: {$ref: '#/components/schemas/Job'}}
     Job:
+      x-record: JobInfo
       type: object
       properties:
         id: {type: string}
@@ -970,6 +974,7 @@ components:
         failures: {type: integer, description: Failed steps since the job last advanced}
         failingSince: {type: [string, 'null'], format: date-time}
     Problem:
+      x-record: ProblemDocument
       type: object
       properties:
         type: {type: string}
@@ -978,3 +983,361 @@ components:
         detail: {type: string}
         instance: {type: string}
         requestId: {type: string}
+        currentVersion: {type: string}
+        horizon: {type: string}
+        mayHaveTakenEffect: {type: boolean}
+    Node:
+      x-record: NodeStatus
+      type: object
+      properties:
+        name: {type: string}
+        id: {type: string}
+        incarnation: {type: string}
+        address: {type: string}
+        raftAddress: {type: string}
+        version: {type: string}
+        state: {type: string}
+        cordoned: {type: boolean}
+        maintenance: {type: string}
+        zone: {type: string}
+        capacityBytes: {type: integer}
+        freeBytes: {type: integer}
+        diskId: {type: string}
+        startedAt: {type: [string, 'null'], format: date-time}
+        error: {type: string}
+        replicas:
+          type: array
+          items:
+            type: object
+            properties:
+              group: {type: string}
+              role: {type: string}
+              term: {type: integer}
+              leader: {type: string}
+              state: {type: string}
+              reason: {type: string}
+              members: {type: array, items: {type: string}}
+              commitIndex: {type: integer}
+              appliedIndex: {type: integer}
+              snapshotIndex: {type: integer}
+              lastLogIndex: {type: integer}
+              lag: {type: integer}
+              missingExtents: {type: integer}
+              volumes: {type: integer}
+              entries: {type: integer}
+              storedBytes: {type: integer}
+              system: {type: boolean}
+    Group:
+      x-record: GroupInfo
+      type: object
+      properties:
+        id: {type: string}
+        leader: {type: [string, 'null']}
+        term: {type: integer}
+        majority: {type: boolean}
+        volumes: {type: integer}
+        entries: {type: integer}
+        storedBytes: {type: integer}
+        system: {type: boolean}
+        formerIds: {type: array, items: {type: string}}
+        members: {type: array, items: {type: object, properties: {id: {type: string}, node: {type: string}, member: {type: boolean}, state: {type: string}, role: {type: string}, lastLogIndex: {type: [integer, 'null']}, appliedIndex: {type: [integer, 'null']}, missingExtents: {type: [integer, 'null']}, reason: {type: string}}}}
+    Change:
+      x-record: ChangeEvent
+      type: object
+      properties:
+        id: {type: string}
+        version: {type: string}
+        kind: {type: string}
+        key: {type: string}
+        otherKey: {type: string}
+        entry: {type: string}
+        size: {type: integer}
+        deleteMarker: {type: boolean}
+        previousVersion: {type: string}
+        lease: {type: string}
+        time: {type: string, format: date-time}
+        value: {type: string}
+        valueBase64: {type: string}
+    Cursor: {x-record: CursorInfo, type: object, properties: {name: {type: string}, position: {type: [string, 'null']}, prefix: {type: string}}}
+    Webhook:
+      x-record: WebhookInfo
+      type: object
+      properties:
+        name: {type: string}
+        url: {type: string}
+        prefix: {type: string}
+        format: {type: string}
+        owners: {type: array, items: {type: string}}
+        position: {type: [string, 'null']}
+        delivered: {type: integer}
+        failures: {type: integer}
+        lastError: {type: string}
+        lastDeliveredAt: {type: [string, 'null']}
+        missedUpTo: {type: [string, 'null']}
+    LogCommand:
+      x-record: LogItem.Command
+      type: object
+      properties:
+        kind: {type: string}
+        key: {type: string}
+        value: {type: string}
+        valueBase64: {type: string}
+        lease: {type: string}
+        by: {type: integer}
+        prefix: {type: string}
+        startAfter: {type: string}
+        limit: {type: integer}
+        extents: {type: integer}
+        to: {type: string}
+        expectedValue: {type: string}
+        expectedValueBase64: {type: string}
+        expectedVersion: {type: string}
+        expectedAbsent: {type: boolean}
+        compare: {type: array, items: {$ref: '#/components/schemas/Comparison'}}
+        then: {type: array, items: {$ref: '#/components/schemas/LogCommand'}}
+        else: {type: array, items: {$ref: '#/components/schemas/LogCommand'}}
+    OperationResult:
+      x-record: KeyTransaction.Result
+      type: object
+      properties:
+        key: {type: string}
+        number: {type: integer}
+        version: {type: string}
+        existed: {type: boolean}
+        previous: {$ref: '#/components/schemas/KeyValue'}
+        size: {type: integer}
+        lease: {type: string}
+        contentType: {type: string}
+        encrypted: {type: boolean}
+        valueOmitted: {type: boolean}
+        value: {type: string}
+        valueBase64: {type: string}
+        items: {type: array, items: {$ref: '#/components/schemas/KeyValue'}}
+        truncated: {type: boolean}
+    TrafficRate: {x-record: TrafficReport.Rate, type: object, properties: {name: {type: string}, requestsPerSecond: {type: number}, bytesPerSecond: {type: number}}}
+    NotificationTarget: {x-record: WebhookInfo.Receiver, type: object, properties: {name: {type: string}, url: {type: string}, arn: {type: string}}}
+    NewNotificationTarget: {x-record: WebhookInfo.NewReceiver, type: object, required: [url, secret], additionalProperties: false, properties: {url: {type: string}, secret: {type: string, minLength: 16}}}
+    Comparison:
+      x-record: KeyComparison
+      type: object
+      required: [key]
+      description: 'Has exactly one of value, version, exists, size and lease'
+      properties:
+        key: {type: string}
+        relation: {enum: [equal, notEqual, less, greater], default: equal}
+        value: {type: string}
+        valueBase64: {type: string}
+        version: {type: string}
+        exists: {type: boolean}
+        size: {type: integer}
+        lease: {type: string}
+    LogItem: {x-record: LogItem, type: object, properties: {index: {type: integer}, term: {type: integer}, time: {type: string, format: date-time}, command: {$ref: '#/components/schemas/LogCommand'}}}
+    Losses: {x-record: VolumeInfo.Losses, type: object, properties: {disks: {type: integer}, zones: {type: integer}}}
+    BackupRun:
+      x-record: Protection.BackupRun
+      type: object
+      properties:
+        name: {type: string}
+        repository: {type: string}
+        complete: {type: boolean}
+        reason: {type: string}
+        message: {type: string}
+        startedAt: {type: [string, 'null']}
+        completedAt: {type: [string, 'null']}
+        bytes: {type: integer}
+        unreadableFiles: {type: integer}
+    ServerSettingsVersion: {x-record: ServerSettings.Version, type: object, properties: {version: {type: string}}}
+    VolumeResource: {x-record: VolumeResource, type: object, properties: {namespace: {type: string}, generation: {type: integer}, spec: {type: object}}}
+    VolumeResourceReplacement: {x-record: VolumeResource.Replacement, type: object, required: [generation, spec], additionalProperties: false, properties: {generation: {type: integer}, spec: {type: object}}}
+    Protection:
+      x-record: Protection
+      type: object
+      properties:
+        lastGoodBackup: {type: [object, 'null'], properties: {name: {type: string}, repository: {type: string}, complete: {type: boolean}, reason: {type: string}, message: {type: string}, startedAt: {type: [string, 'null']}, completedAt: {type: [string, 'null']}, bytes: {type: integer}, unreadableFiles: {type: integer}}}
+        backups: {type: array, items: {$ref: '#/components/schemas/BackupRun'}}
+        schedules: {type: array, items: {type: object, properties: {name: {type: string}, schedule: {type: string}, repository: {type: string}, suspended: {type: boolean}, nextAt: {type: [string, 'null']}}}}
+        backupsProblem: {type: string}
+        secondSite: {type: [object, 'null'], properties: {site: {type: string}, role: {type: string}, checkpointAt: {type: [string, 'null']}, lagSeconds: {type: [integer, 'null']}, lagBytes: {type: [integer, 'null']}, problem: {type: string}}}
+        keptAfterDeletion: {type: [string, 'null']}
+    CheckReportUnreadable:
+      x-record: CheckReport.Unreadable
+      type: object
+      properties:
+        items: {type: array, items: {type: object, properties: {key: {type: string}, size: {type: integer}, version: {type: string}, lostBytes: {type: integer}}}}
+        truncated: {type: boolean}
+        next: {type: string}
+        silent: {type: array, items: {type: string}}
+    CheckReport:
+      x-record: CheckReport
+      type: object
+      properties:
+        entries: {type: integer}
+        noncurrentVersions: {type: integer}
+        snapshotRecords: {type: integer}
+        extents: {type: integer}
+        extentsInOtherGroups: {type: integer}
+        lostExtents: {type: integer, description: Extents that their group does not hold any more}
+        leftOverExtents: {type: integer, description: Extents that other groups have held for more than a day and nothing refers to}
+        coldExtents: {type: integer, description: Extents in cold stores. Missing objects are among the faults}
+        unreadableKeys: {type: array, items: {type: string}, description: The first 100 files with bytes that no replica can provide}
+        misfits: {type: integer}
+        misfitKeys: {type: array, items: {type: string}}
+        faults: {type: array, items: {type: string}, description: Wrong reference counts and usage counters; at most 100}
+    SnapshotOfAll:
+      x-record: SnapshotInfo.OfAll
+      type: object
+      properties: {name: {type: string}, items: {type: array, items: {$ref: '#/components/schemas/Snapshot'}}, failed: {type: array, items: {type: object, properties: {volume: {type: string}, detail: {type: string}}}}}
+    StateDifference: {x-record: StateDifference, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Difference'}}, truncated: {type: boolean}, next: {type: string}}}
+    StateRestoreResult: {x-record: StateRestore.Result, type: object, properties: {added: {type: integer}, changed: {type: integer}, removed: {type: integer}, undoSnapshot: {type: [string, 'null']}}}
+    FileBatch: {x-record: FileBatch, type: object, additionalProperties: false, properties: {files: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/BatchFile'}}}}
+    FileBatchResults:
+      x-record: FileBatch.Results
+      type: object
+      properties:
+        results: {type: array, items: {type: object, properties: {key: {type: string}, status: {type: integer}, type: {type: string}, title: {type: string}, detail: {type: string}, instance: {type: string}, requestId: {type: string}, currentVersion: {type: string}, horizon: {type: string}, mayHaveTakenEffect: {type: boolean}}}}
+    FileListingDeleted: {x-record: FileListing.Deleted, type: object, properties: {deleted: {type: integer}}}
+    FileListingTransferred: {x-record: FileListing.Transferred, type: object, properties: {entries: {type: integer}}}
+    ClusterState:
+      x-record: ClusterState
+      type: object
+      properties:
+        name: {type: string}
+        namespace: {type: string}
+        conditions: {type: array, items: {type: object, properties: {type: {type: string}, status: {type: string}, reason: {type: string}, message: {type: string}}}}
+        capacityBytes: {type: integer}
+        usedBytes: {type: integer}
+        hasConsole: {type: boolean}
+        managesUsers: {type: boolean}
+    TrafficReport:
+      x-record: TrafficReport
+      type: object
+      properties:
+        minutes:
+          type: array
+          items: {type: object, properties: {time: {type: string}, requestsPerSecond: {type: number}, errorsPerSecond: {type: number}, readBytesPerSecond: {type: integer}, writtenBytesPerSecond: {type: integer}, medianMs: {type: [number, 'null']}, p99Ms: {type: [number, 'null']}, usedBytes: {type: [integer, 'null']}}}
+        volumes: {type: array, items: {$ref: '#/components/schemas/TrafficRate'}}
+        users: {type: array, items: {$ref: '#/components/schemas/TrafficRate'}}
+        growth: {type: [object, 'null'], properties: {bytesPerDay: {type: integer}, since: {type: string}}}
+        problem: {type: string}
+    UserChanges:
+      x-record: UserInfo.Changes
+      type: object
+      additionalProperties: false
+      properties:
+        clusterRole: {$ref: '#/components/schemas/ClusterRole'}
+        grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}
+        subjects: {type: array, items: {$ref: '#/components/schemas/Subject'}}
+        suspended: {type: boolean}
+        rateLimits: {$ref: '#/components/schemas/RateLimits'}
+    UserVerdict: {x-record: UserInfo.Verdict, type: object, properties: {allowed: {type: boolean}, rule: {type: string}, publicAccess: {type: string, description: What opens the volume to everybody; empty if nothing does}}}
+    KeyEntryPage: {x-record: KeyEntry.Page, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/KeyValue'}}, truncated: {type: boolean}, next: {type: string}}}
+    KeyTransactionOutcome: {x-record: KeyTransaction.Outcome, type: object, properties: {succeeded: {type: boolean}, version: {type: string}, results: {type: array, items: {$ref: '#/components/schemas/OperationResult'}}}}
+    KeyEntrySwapped: {x-record: KeyEntry.Swapped, type: object, properties: {swapped: {type: boolean}, version: {type: string}, current: {$ref: '#/components/schemas/KeyValue'}}}
+    KeyEntryIncremented: {x-record: KeyEntry.Incremented, type: object, properties: {key: {type: string}, number: {type: integer}, version: {type: string}}}
+    LeaseRequest: {x-record: LeaseInfo.Request, type: object, required: [ttlMs], additionalProperties: false, properties: {ttlMs: {type: integer, minimum: 1000, maximum: 86400000}}}
+    LeaseRevoked: {x-record: LeaseInfo.Revoked, type: object, properties: {existed: {type: boolean}, deleted: {type: integer}}}
+    ChangeEventPage: {x-record: ChangeEvent.Page, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Change'}}, next: {type: string}, more: {type: boolean}, horizon: {type: string}}}
+    CursorRequest: {x-record: CursorInfo.Request, type: object, additionalProperties: false, properties: {since: {type: string, default: now}, prefix: {type: string}}}
+    CursorMove:
+      x-record: CursorInfo.Move
+      type: object
+      required: [position]
+      additionalProperties: false
+      properties: {position: {type: string, description: The next of that page}, from: {type: string, description: Only if the cursor is still at this position}}
+    CursorPage:
+      x-record: CursorInfo.Page
+      type: object
+      properties: {items: {type: array, items: {$ref: '#/components/schemas/Change'}}, next: {type: string}, more: {type: boolean}, horizon: {type: string}, position: {type: [string, 'null']}}
+    WebhookRequest:
+      x-record: WebhookInfo.Request
+      type: object
+      required: [url, secret]
+      additionalProperties: false
+      properties: {url: {type: string, format: uri}, secret: {type: string, minLength: 16}, prefix: {type: string}, format: {enum: [changes, s3], default: changes}, since: {type: string, default: now}}
+    LogMembers:
+      x-record: LogMembers
+      type: object
+      properties:
+        volume: {type: string}
+        group: {type: string}
+        leader: {type: [string, 'null']}
+        leaderAddress: {type: [string, 'null']}
+        term: {type: integer}
+        members:
+          type: array
+          items:
+            type: object
+            properties:
+              node: {type: string}
+              id: {type: string}
+              address: {type: string}
+              isLeader: {type: boolean}
+              role: {type: string}
+              term: {type: integer}
+              lastLogIndex: {type: integer}
+              commitIndex: {type: integer}
+              appliedIndex: {type: integer}
+              snapshotIndex: {type: integer}
+              reason: {type: string}
+              lag: {type: integer}
+    LogItemPage: {x-record: LogItem.Page, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/LogItem'}}, next: {type: integer}, more: {type: boolean}, horizon: {type: integer}}}
+    LogItemSubmitted: {x-record: LogItem.Submitted, type: object, properties: {index: {type: integer}, succeeded: {type: boolean}, result: {$ref: '#/components/schemas/OperationResult'}}}
+    LogItemCommitment: {x-record: LogItem.Commitment, type: object, properties: {index: {type: integer}, committed: {type: boolean}, term: {type: integer}, reason: {type: string}}}
+    RaftCommitLeadership: {x-record: RaftCommit.Leadership, type: object, properties: {is_leader: {type: boolean}}}
+    RaftCommitGot:
+      x-record: RaftCommit.Got
+      type: object
+      properties:
+        log_index: {type: integer}
+        is_leader: {type: boolean}
+        succeeded: {type: boolean, description: 'false: cas found another value'}
+        existed: {type: boolean}
+        value: {type: [string, 'null']}
+        value_base64: {type: string}
+        value_omitted: {type: boolean}
+        encrypted: {type: boolean}
+    RaftCommitReplaced:
+      x-record: RaftCommit.Replaced
+      type: object
+      properties:
+        log_index: {type: integer}
+        is_leader: {type: boolean}
+        succeeded: {type: boolean, description: 'false: cas found another value'}
+        existed: {type: boolean}
+        previous_value: {type: [string, 'null']}
+        previous_value_base64: {type: string}
+        previous_value_omitted: {type: boolean}
+        encrypted: {type: boolean}
+    RaftCommitWait: {x-record: RaftCommit.Wait, type: object, required: [log_index], additionalProperties: false, properties: {log_index: {type: integer}, timeout_ms: {type: integer, minimum: 0, maximum: 60000, default: 10000}}}
+    RaftCommitPage: {x-record: RaftCommit.Page, type: object, properties: {commits: {type: array, items: {$ref: '#/components/schemas/Commit'}}, count: {type: integer}, more: {type: boolean}}}
+    GroupRecoveryPlan:
+      x-record: GroupInfo.RecoveryPlan
+      type: object
+      properties:
+        group: {type: string}
+        survivor: {type: string}
+        lost: {type: array, items: {type: string}}
+        behind: {type: array, items: {type: string}}
+        lastLogTerm: {type: integer}
+        lastLogIndex: {type: integer}
+        commitIndex: {type: integer}
+        missingExtents: {type: integer}
+        volumes: {type: integer}
+        losses: {type: array, items: {type: string}}
+        recoveredAs: {type: [string, 'null']}
+    HealthReport:
+      x-record: HealthReport
+      type: object
+      properties:
+        status: {type: string}
+        reason: {type: string}
+        rebalancing: {type: string}
+        healing: {type: string}
+        spaceWarning: {type: string}
+        publicVolumes: {type: object, additionalProperties: {type: string}}
+        ruleWarnings: {type: array, items: {type: string}}
+        volumes: {type: array, items: {$ref: '#/components/schemas/Volume'}}
+        nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
+    HealthReportProbe: {x-record: HealthReport.Probe, type: object, properties: {status: {type: string}, reason: {type: string}}}
+    ServerSettings: {x-record: ServerSettings, type: object, properties: {values: {type: object}, changeable: {type: array, items: {type: string}}}}
+    ServerSettingsConsoleLink: {x-record: ServerSettings.ConsoleLink, type: object, description: The answer to POST /console/links, properties: {path: {type: string}, user: {type: string}, validSeconds: {type: integer}}}

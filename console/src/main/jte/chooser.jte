@@ -1,5 +1,5 @@
 @import io.moorage.console.files.FilesPage
-@import io.moorage.console.volumes.ListedVolume
+@import io.moorage.sdk.model.VolumeInfo
 @import io.moorage.console.web.Href
 @import io.moorage.console.web.Visit
 @import io.moorage.console.web.Words
@@ -20,7 +20,7 @@
     </div>
   @else
     <ul class="choices">
-      @for(ListedVolume volume : volumes.items())
+      @for(VolumeInfo volume : volumes.items())
         <li>
           <a class="card" href="${Href.to(page.route(), "volume", volume.name())}">
             @template.parts.icon("volume")

@@ -1,4 +1,4 @@
-@import io.moorage.console.cluster.ListedNode
+@import io.moorage.sdk.model.NodeStatus
 @import io.moorage.console.cluster.NodesPage
 @import io.moorage.console.web.Href
 @import io.moorage.console.web.Visit
@@ -25,7 +25,7 @@
           </tr>
         </thead>
         <tbody>
-          @for(ListedNode node : page.nodes())
+          @for(NodeStatus node : page.nodes())
             <tr>
               <th scope="row">
                 ${node.name()} @template.parts.pill(node.state())
@@ -40,14 +40,14 @@
               </td>
               @for(var group : page.groups())
                 <td class="group">
-                  @for(var replica : group.on(node))
+                  @for(var replica : io.moorage.console.cluster.NodesPage.on(group, node))
                     !{boolean leads = replica.role().equals("leader");}
                     <span class="replica ${leads ? "leader" : Words.tone(replica.state())}" title="${replica.reason()}">
                       ${leads ? "Leader" : replica.state().equals("ready") ? "Follower" : Words.sentence(replica.state()).replace(".", "")}
                       <small>
                         @if(replica.state().equals("unreachable"))no answer
-                        @elseif(replica.missingExtents() > 0)lacks ${Words.count(replica.missingExtents(), "extent")}
-                        @else${group.lag(replica) == 0 ? "up to date" : Words.number(group.lag(replica)) + " behind"}@endif
+                        @elseif(replica.missingExtents() != null && replica.missingExtents() > 0)lacks ${Words.count(replica.missingExtents(), "extent")}
+                        @else${io.moorage.console.cluster.NodesPage.lag(group, replica) == 0 ? "up to date" : Words.number(io.moorage.console.cluster.NodesPage.lag(group, replica)) + " behind"}@endif
                       </small>
                     </span>
                   @endfor
@@ -75,7 +75,7 @@
       @template.parts.dialog(id = "add", title = "Add a storage node", action = Href.to("node-add", "count", Integer.toString(page.nodes().size() + 1)), submit = "Add node", content = @`
         <p>The cluster grows to ${page.nodes().size() + 1} nodes. The new one gets a disk of its own, and data moves to it in the background.</p>
       `)
-      @for(ListedNode node : page.nodes())
+      @for(NodeStatus node : page.nodes())
         @template.parts.dialog(id = "drain-" + node.name(), title = "Drain " + node.name(), action = Href.to("node-maintain", "node", node.name(), "do", "drain"), submit = "Drain", content = @`
           <p>Its replicas move to the other nodes, which copies their data. All volumes stay available.</p>
         `)

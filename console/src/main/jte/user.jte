@@ -20,7 +20,7 @@
       @template.parts.rights(user.clusterRole(), user.grants())
       <fieldset class="rows">
         <legend>Tokens that sign in as this user</legend>
-        @for(var subject : user.subjects().isEmpty() ? List.of(new UsersPage.SubjectRow("User", "")) : user.subjects())
+        @for(var subject : user.subjects().isEmpty() ? List.of(new io.moorage.sdk.model.UserInfo.Subject("User", "")) : user.subjects())
           <div class="row">
             <select name="kind" aria-label="Kind of the subject">@template.parts.options(List.of("User", "Group", "ServiceAccount"), subject.kind())</select>
             <input name="subject" value="${subject.name()}" placeholder="Name at the issuer" aria-label="Name of the subject" spellcheck="false">

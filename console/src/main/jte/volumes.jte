@@ -1,4 +1,4 @@
-@import io.moorage.console.volumes.ListedVolume
+@import io.moorage.sdk.model.VolumeInfo
 @import io.moorage.console.volumes.VolumeSetting
 @import io.moorage.console.volumes.VolumesPage
 @import io.moorage.console.web.Href
@@ -27,7 +27,7 @@
         <table>
           <thead><tr><th>Name</th><th>State</th><th class="number wide-only">Entries</th><th class="number">Size</th><th class="number wide-only">Saved</th><th class="wide-only">Quota</th><th class="wide-only">History</th><th><span class="unseen">Files</span></th></tr></thead>
           <tbody>
-            @for(ListedVolume volume : volumes.items())
+            @for(VolumeInfo volume : volumes.items())
               !{var usage = volume.usage();}
               <tr>
                 <td class="grow"><a class="entry" id="volume-${volume.name()}" href="${Href.to("volume", "volume", volume.name())}">@template.parts.icon(name = volume.encryption() == null ? "volume" : "lock")${volume.name()}</a></td>
@@ -49,7 +49,7 @@
     @if(!page.deleted().isEmpty())
       <section class="card">
         <h2>Deleted volumes</h2>
-        @for(ListedVolume volume : page.deleted())
+        @for(VolumeInfo volume : page.deleted())
           <div class="finding">
             <div><strong>${volume.name()}</strong> <span class="muted">${Words.count(volume.usage().entries(), "entry")}, ${Words.bytes(volume.usage().bytes())}</span><p class="muted">${Words.sentence(volume.status().reason())}</p></div>
             @if(visit.administers(volume.name()))

@@ -1,11 +1,11 @@
 @import gg.jte.Content
 @import io.moorage.api.security.Authorizer.Permission
 @import io.moorage.api.security.Authorizer.Scope
-@import io.moorage.console.volumes.ListedVolume
+@import io.moorage.sdk.model.VolumeInfo
 @import io.moorage.console.web.Href
 @import io.moorage.console.web.Visit
 @param Visit visit
-@param ListedVolume volume
+@param VolumeInfo volume
 @param String tab
 @param Content content
 !{String name = volume.name();}

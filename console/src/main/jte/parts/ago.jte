@@ -1,3 +1,4 @@
 @import io.moorage.console.web.Words
-@param String time
+@param Object moment
+!{String time = moment.toString();}
 <time datetime="${time}" title="${Words.utc(time)}">${Words.ago(time)}</time>

@@ -1,8 +1,8 @@
-@import io.moorage.api.limits.Busiest
+@import io.moorage.sdk.model.TrafficReport
 @import io.moorage.console.web.Words
 @import java.util.List
 @param String title
-@param List<Busiest.Rate<String>> rates
+@param List<TrafficReport.Rate> rates
 <section class="card">
   <h2>${title}</h2>
   @if(rates.isEmpty())

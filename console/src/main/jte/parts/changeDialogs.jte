@@ -1,8 +1,8 @@
 @import io.moorage.console.files.FileAddress
-@import io.moorage.console.volumes.ListedVolume
+@import io.moorage.sdk.model.VolumeInfo
 @param FileAddress address
-@param ListedVolume volume
+@param VolumeInfo volume
 @template.parts.dialog(id = "rename", title = "Rename or move", action = address.href("rename"), submit = "Rename", content = @`
   <label>New path in ${volume.name()}<input name="to" required value="${address.path()}" spellcheck="false"></label>
 `)
-@template.parts.deleteDialog("delete", address.isDirectory() ? "folder with all its files" : "file", address.name(), address.href("delete"), volume.afterDeletion())
+@template.parts.deleteDialog("delete", address.isDirectory() ? "folder with all its files" : "file", address.name(), address.href("delete"), io.moorage.console.volumes.VolumeFacts.afterDeletion(volume))

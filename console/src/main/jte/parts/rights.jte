@@ -1,14 +1,14 @@
 @import io.moorage.console.cluster.UsersPage
 @import java.util.List
 @param String role
-@param List<UsersPage.GrantRow> grants
+@param List<io.moorage.sdk.model.UserInfo.Grant> grants
 <label>Cluster role
   <select name="clusterRole">@template.parts.options(List.of("None", "Metrics", "Viewer", "Operator", "Admin"), role)</select>
   <small>Viewer sees the cluster, and Operator runs it. Only Admin includes data and users.</small>
 </label>
 <fieldset class="rows">
   <legend>Grants</legend>
-  @for(var grant : grants.isEmpty() ? List.of(new UsersPage.GrantRow("", "", "ReadOnly")) : grants)
+  @for(var grant : grants.isEmpty() ? List.of(new io.moorage.sdk.model.UserInfo.Grant("", "", "ReadOnly")) : grants)
     <div class="row">
       <input name="grantVolume" value="${grant.volume()}" list="volume-names" placeholder="Volume, or *" aria-label="Volume of the grant" spellcheck="false">
       <input name="grantPrefix" value="${grant.prefix()}" placeholder="Prefix (optional)" aria-label="Prefix of the grant" spellcheck="false">

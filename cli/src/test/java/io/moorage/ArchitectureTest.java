@@ -51,17 +51,18 @@ class ArchitectureTest {
     private static final Map<String, List<String>> USES = Map.ofEntries(
             Map.entry("crds", List.of()),
             Map.entry("protocol", List.of()),
+            Map.entry("sdk", List.of()),
             Map.entry("node", List.of("protocol")),
             Map.entry("client", List.of("protocol")),
             Map.entry("objectstore", List.of("protocol")),
             Map.entry("admin", List.of("client")),
-            Map.entry("backup", List.of("client", "objectstore")),
+            Map.entry("backup", List.of("client", "objectstore", "sdk")),
             Map.entry("mover", List.of("admin", "backup")),
-            Map.entry("api", List.of("admin", "objectstore", "crds")),
+            Map.entry("api", List.of("admin", "objectstore", "crds", "sdk")),
             Map.entry("console", List.of("api")),
             Map.entry("operator", List.of("admin", "objectstore", "crds")),
             Map.entry("localkubernetes", List.of("crds")),
-            Map.entry("mount", List.of("protocol", "crds")),
+            Map.entry("mount", List.of("protocol", "crds", "sdk")),
             Map.entry("cli", List.of("node", "mover", "console", "mount", "operator", "localkubernetes")));
 
     @ArchTest

@@ -49,6 +49,7 @@ import io.moorage.client.kv.Kv;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
+import io.moorage.sdk.model.ClusterState;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -159,7 +160,7 @@ public final class ApiServer implements AutoCloseable {
                 () -> resources
                         .cluster()
                         .filter(cluster -> cluster.capacityBytes() > 0)
-                        .map(ResourceAccess.ClusterState::usedBytes)
+                        .map(ClusterState::usedBytes)
                         .orElse(-1L),
                 () -> resources.storedBytes().orElse(-1),
                 InstantSource.system());

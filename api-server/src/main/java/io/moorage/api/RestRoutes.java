@@ -154,13 +154,20 @@ final class RestRoutes {
         FileReads reads = new FileReads(volumes);
         FileWrites writes = new FileWrites(volumes, storesOwners);
         return List.of(
-                get("/storage/volumes/{volume}/files", READS_ENTRIES, reads::get),
-                get("/storage/volumes/{volume}/files/*", READS_ENTRIES, reads::get),
-                head("/storage/volumes/{volume}/files/*", READS_ENTRIES, reads::head),
-                put("/storage/volumes/{volume}/files/*", WRITES_ENTRIES, writes::put),
-                post("/storage/volumes/{volume}/files/*", WRITES_ENTRIES, writes::post),
-                delete("/storage/volumes/{volume}/files", WRITES_ENTRIES, writes::delete),
-                delete("/storage/volumes/{volume}/files/*", WRITES_ENTRIES, writes::delete),
+                get("/storage/volumes/{volume}/files", READS_ENTRIES, reads::get)
+                        .prompt(),
+                get("/storage/volumes/{volume}/files/*", READS_ENTRIES, reads::get)
+                        .prompt(),
+                head("/storage/volumes/{volume}/files/*", READS_ENTRIES, reads::head)
+                        .prompt(),
+                put("/storage/volumes/{volume}/files/*", WRITES_ENTRIES, writes::put)
+                        .prompt(),
+                post("/storage/volumes/{volume}/files/*", WRITES_ENTRIES, writes::post)
+                        .prompt(),
+                delete("/storage/volumes/{volume}/files", WRITES_ENTRIES, writes::delete)
+                        .prompt(),
+                delete("/storage/volumes/{volume}/files/*", WRITES_ENTRIES, writes::delete)
+                        .prompt(),
                 post("/storage/volumes/{volume}/batch", WRITES_ENTRIES, new BatchWrites(volumes, storesOwners)::post),
                 post("/storage/volumes/{volume}/replication", WRITES_ENTRIES, writes::replicate),
                 get("/storage/volumes/{volume}/unreadable", READS_ENTRIES, reads::unreadable),
@@ -193,12 +200,12 @@ final class RestRoutes {
         LeasesApi leases = new LeasesApi(volumes);
         LogApi log = new LogApi(volumes, watchers);
         return List.of(
-                get("/kv/{volume}", READS_ENTRIES, keys::get),
-                post("/kv/{volume}", WRITES_ENTRIES, keys::post),
-                get("/kv/{volume}/*", READS_ENTRIES, keys::get),
-                put("/kv/{volume}/*", WRITES_ENTRIES, keys::put),
-                post("/kv/{volume}/*", WRITES_ENTRIES, keys::post),
-                delete("/kv/{volume}/*", WRITES_ENTRIES, keys::delete),
+                get("/kv/{volume}", READS_ENTRIES, keys::get).prompt(),
+                post("/kv/{volume}", WRITES_ENTRIES, keys::post).prompt(),
+                get("/kv/{volume}/*", READS_ENTRIES, keys::get).prompt(),
+                put("/kv/{volume}/*", WRITES_ENTRIES, keys::put).prompt(),
+                post("/kv/{volume}/*", WRITES_ENTRIES, keys::post).prompt(),
+                delete("/kv/{volume}/*", WRITES_ENTRIES, keys::delete).prompt(),
                 post("/leases/{volume}", WRITES_ENTRIES, leases::grant),
                 get("/leases/{volume}/{lease}", READS_ENTRIES, leases::get),
                 post("/leases/{volume}/{lease}", WRITES_ENTRIES, leases::keepAlive),

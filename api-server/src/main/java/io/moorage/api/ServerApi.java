@@ -8,6 +8,7 @@ import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.DurationText;
+import io.moorage.sdk.model.ServerSettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -43,7 +44,7 @@ final class ServerApi {
     }
 
     void version(HttpExchange exchange) throws IOException {
-        exchange.json(200, Map.of("version", BuildVersion.CURRENT));
+        exchange.json(200, new ServerSettings.Version(BuildVersion.CURRENT));
     }
 
     void metrics(HttpExchange exchange) {
@@ -92,7 +93,7 @@ final class ServerApi {
         json.put("sessions.keys-file", config.sessions().keysFile());
         json.put("log.level", rootLogger().getLevel().toString());
         json.put("log.access", accessLog.get());
-        exchange.json(200, Map.of("values", json, "changeable", CHANGEABLE));
+        exchange.json(200, new ServerSettings(json, CHANGEABLE));
     }
 
     /** Changes the settings that the body has. */

@@ -8,11 +8,12 @@ import io.moorage.cli.cluster.Supervisor;
 import io.moorage.cli.kubelet.Kubelet;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.process.PortPlan;
-import io.moorage.cli.rest.ApiClient;
+import io.moorage.cli.rest.Clients;
 import io.moorage.node.StorageNodeMain;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.ServerRuntime;
+import io.moorage.sdk.ClusterClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,10 +86,10 @@ final class ClassArchiveWarmup {
         await(() -> client.writeCredentials().isEmpty());
         List<PortPlan.Port> port = List.of(new PortPlan.Port(ports.api(0), "the API server"));
         await(() -> !PortPlan.inUse(port).isEmpty());
-        ApiClient api = new ApiClient(cluster.api(), TIMEOUT, "");
+        ClusterClient api = Clients.of(cluster.api(), TIMEOUT, "").cluster();
         // Succeeds when the operator has created a group that has a leader.
-        api.get("/storage/health/ready");
-        api.get("/storage/health");
+        api.awaitReady();
+        api.health();
         CommandWarmup.run(
                 cluster.directory(),
                 Map.of("MOORAGE_DATA", cluster.directory().toString(), "MOORAGE_API", cluster.apiUrl()));

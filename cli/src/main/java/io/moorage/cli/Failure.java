@@ -1,5 +1,6 @@
 package io.moorage.cli;
 
+import io.moorage.sdk.http.ApiException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -44,9 +45,34 @@ public final class Failure extends RuntimeException {
         return of(ExitCode.USAGE, message);
     }
 
-    /** An error that the server reported. @param requestId "" if unknown */
-    public static Failure ofServer(ExitCode exitCode, String problem, String message, String requestId) {
-        return new Failure(exitCode, problem, message, requestId, null);
+    /** Converts an error of the client. */
+    public static Failure of(ApiException error) {
+        ExitCode exitCode = exitCodeOf(error);
+        return error.status() == 0
+                ? of(exitCode, error.getMessage(), error)
+                : new Failure(exitCode, error.code(), error.getMessage(), error.requestId(), error);
+    }
+
+    /** Takes what a clause for both a Failure and an error of the client has caught. */
+    public static Failure from(RuntimeException caught) {
+        return caught instanceof ApiException error ? of(error) : (Failure) caught;
+    }
+
+    private static ExitCode exitCodeOf(ApiException error) {
+        if (error instanceof ApiException.Invalid) {
+            return error.code().equals("digest-mismatch") || error.code().equals("length-mismatch")
+                    ? ExitCode.FAILED
+                    : ExitCode.USAGE;
+        }
+        if (error instanceof ApiException.Unavailable) {
+            return ExitCode.UNAVAILABLE;
+        }
+        return switch (error.status()) {
+            case 404, 410 -> ExitCode.NOT_FOUND;
+            case 409, 412 -> ExitCode.CONFLICT;
+            case 507 -> ExitCode.NO_SPACE;
+            default -> ExitCode.FAILED;
+        };
     }
 
     /** Returns the same failure with a message that fits the command better. */

@@ -29,6 +29,8 @@ import io.moorage.cli.commands.VolumeCommands;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.config.UserText;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.Wire;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -207,6 +209,9 @@ public final class MoorageCommand extends CliCommand {
         if (cause instanceof Console.BrokenPipeException) {
             return ExitCode.FAILED.number();
         }
+        if (cause instanceof ApiException error) {
+            return report(session, Failure.of(error), session.json());
+        }
         return report(session, cause instanceof Failure known ? known : unexpected(session, cause), session.json());
     }
 
@@ -252,7 +257,7 @@ public final class MoorageCommand extends CliCommand {
         error.put("message", failure.getMessage());
         error.put("requestId", failure.requestId().isEmpty() ? null : failure.requestId());
         try {
-            return JsonText.mapper().writeValueAsString(Map.of("error", error));
+            return Wire.JSON.writeValueAsString(Map.of("error", error));
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }

@@ -7,9 +7,11 @@ import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.cli.rest.AccessKey;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.Endpoint;
+import io.moorage.cli.rest.Clients;
 import io.moorage.protocol.config.UserText;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.model.Wire;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,19 +149,19 @@ public final class Session {
     }
 
     /** @throws Failure if credentials are needed and cannot be read, or would be sent unencrypted to another machine */
-    public ApiClient client() throws IOException {
+    public MoorageApi client() throws IOException {
         if (remoteApi().isPresent()) {
-            return new ApiClient(endpoint(), timeout, "check --api and MOORAGE_API");
+            return Clients.of(endpoint(), timeout, "check --api and MOORAGE_API");
         }
         Optional<LocalCluster> cluster = LocalCluster.find(dataDirectory());
         if (cluster.isPresent()) {
-            return new ApiClient(
+            return Clients.of(
                     local(cluster.get()),
                     timeout,
                     "see `moorage status`; `" + cluster.get().startCommand("moorage") + "` starts what is not running",
                     supervisorCheck(cluster.get()));
         }
-        return new ApiClient(
+        return Clients.of(
                 remote(DEFAULT_API),
                 timeout,
                 "start a cluster with `moorage up`, or name one with --api or MOORAGE_API");
@@ -212,7 +214,8 @@ public final class Session {
     }
 
     private static Endpoint withKey(Endpoint server, Path credentials) throws IOException {
-        return server.withKey(
+        return Clients.withKey(
+                server,
                 AccessKey.read(credentials),
                 "they are from " + credentials + "; " + CREDENTIALS + " can name another file");
     }
@@ -251,8 +254,7 @@ public final class Session {
 
     public void printJson(Object value) {
         try {
-            console.out()
-                    .println(JsonText.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(value));
+            console.out().println(Wire.JSON.writerWithDefaultPrettyPrinter().writeValueAsString(value));
         } catch (JsonProcessingException e) {
             throw new IllegalStateException(e);
         }
@@ -269,7 +271,7 @@ public final class Session {
 
     /** Returns a generator for results that are too large for memory. Closing it leaves standard output open. */
     public JsonGenerator jsonStream() throws IOException {
-        return new JsonFactory(JsonText.mapper())
+        return new JsonFactory(Wire.JSON)
                 .createGenerator(console.bytes())
                 .disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)
                 .useDefaultPrettyPrinter();

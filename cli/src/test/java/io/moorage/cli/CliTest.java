@@ -423,6 +423,7 @@ class CliTest {
         String text = "x\033[2J\nforged\t\\n" + (char) 0x9b + (char) 0x202e;
         Map<String, Object> item = new HashMap<>(Map.of("key", text, "name", text, "value", text, "existed", true));
         item.put("metadata", Map.of(text, text));
+        item.putAll(Map.of("status", Map.of(), "usage", Map.of(), "quota", Map.of()));
         Map<String, Object> page = new HashMap<>(item);
         page.put("previous", item);
         page.put(

@@ -1,6 +1,7 @@
 package io.moorage.client;
 
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.RequestId;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
@@ -15,6 +16,7 @@ import java.util.UUID;
  * @param idempotencyKey identifies a command that other clients may send again; the group applies it once. Only for
  *     calls that send a single command
  * @param fence fencing token with which replication writes to a standby; 0 for clients
+ * @param request like an idempotency key, for a command that another process has numbered in its session
  */
 public record CallOptions(
         Consistency consistency,
@@ -22,14 +24,25 @@ public record CallOptions(
         long minVersion,
         long asOfVersion,
         Optional<UUID> idempotencyKey,
-        long fence) {
+        long fence,
+        Optional<RequestId> request) {
 
     public static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(15);
     public static final CallOptions DEFAULT =
             new CallOptions(Consistency.CONSISTENCY_UNSPECIFIED, DEFAULT_DEADLINE, 0, 0, Optional.empty(), 0);
 
+    public CallOptions(
+            Consistency consistency,
+            Duration deadline,
+            long minVersion,
+            long asOfVersion,
+            Optional<UUID> idempotencyKey,
+            long fence) {
+        this(consistency, deadline, minVersion, asOfVersion, idempotencyKey, fence, Optional.empty());
+    }
+
     public CallOptions withConsistency(Consistency value) {
-        return new CallOptions(value, deadline, minVersion, asOfVersion, idempotencyKey, fence);
+        return new CallOptions(value, deadline, minVersion, asOfVersion, idempotencyKey, fence, request);
     }
 
     /** Sets the consistency if it is unspecified. */
@@ -38,18 +51,24 @@ public record CallOptions(
     }
 
     public CallOptions withDeadline(Duration value) {
-        return new CallOptions(consistency, value, minVersion, asOfVersion, idempotencyKey, fence);
+        return new CallOptions(consistency, value, minVersion, asOfVersion, idempotencyKey, fence, request);
     }
 
     public CallOptions withAsOfVersion(long value) {
-        return new CallOptions(consistency, deadline, minVersion, value, idempotencyKey, fence);
+        return new CallOptions(consistency, deadline, minVersion, value, idempotencyKey, fence, request);
     }
 
+    /** Also removes the {@link #request}. */
     public CallOptions withIdempotencyKey(Optional<UUID> value) {
-        return new CallOptions(consistency, deadline, minVersion, asOfVersion, value, fence);
+        return new CallOptions(consistency, deadline, minVersion, asOfVersion, value, fence, Optional.empty());
+    }
+
+    public CallOptions withRequest(RequestId value) {
+        return new CallOptions(
+                consistency, deadline, minVersion, asOfVersion, Optional.empty(), fence, Optional.of(value));
     }
 
     public CallOptions withFence(long value) {
-        return new CallOptions(consistency, deadline, minVersion, asOfVersion, idempotencyKey, value);
+        return new CallOptions(consistency, deadline, minVersion, asOfVersion, idempotencyKey, value, request);
     }
 }

@@ -148,7 +148,7 @@ public class ApiServerFixture implements AutoCloseable {
         plane.createVolume(new VolumeRequest(name, 0, 0, 0, Consistency.CONSISTENCY_STRONG, Map.of(), ""));
     }
 
-    String url() {
+    public String url() {
         return "http://127.0.0.1:" + server.port();
     }
 

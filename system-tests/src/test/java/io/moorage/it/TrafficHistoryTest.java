@@ -8,6 +8,7 @@ import io.moorage.admin.control.RateLimits;
 import io.moorage.api.cluster.TrafficHistory;
 import io.moorage.api.limits.RateLimiter;
 import io.moorage.api.volumes.VolumeAccess;
+import io.moorage.sdk.model.TrafficReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -43,9 +44,9 @@ class TrafficHistoryTest {
         nowMs.addAndGet(Duration.ofMinutes(59).toMillis());
         used.set(1060);
         try (TrafficHistory history = server.apply(limiter.get())) {
-            TrafficHistory.Overview overview =
+            TrafficReport overview =
                     await().until(history::overview, read -> read.problem().isEmpty());
-            TrafficHistory.Point first = overview.minutes().get(0);
+            TrafficReport.Point first = overview.minutes().get(0);
             assertThat(first.writtenBytesPerSecond()).isEqualTo(200);
             assertThat(first.errorsPerSecond()).isEqualTo(first.requestsPerSecond() / 2);
             assertThat(first.medianMs()).isBetween(1.8, 2.2);

@@ -9,8 +9,8 @@ import io.moorage.api.limits.Busiest.VolumeKey;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.sdk.model.BusiestNames;
 import java.io.IOException;
-import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /** The busiest volumes, users and keys of this API server, at /storage/busiest. */
@@ -21,24 +21,6 @@ public final class BusiestApi {
     public BusiestApi(Busiest busiest) {
         this.busiest = busiest;
     }
-
-    private record Named(String name, double requestsPerSecond, long bytesPerSecond) {
-        Named(Rate<String> rate) {
-            this(rate.name(), hundredths(rate.requestsPerSecond()), Math.round(rate.bytesPerSecond()));
-        }
-    }
-
-    private record Key(String volume, String key, double requestsPerSecond, long bytesPerSecond) {
-        Key(Rate<VolumeKey> rate) {
-            this(
-                    rate.name().volume(),
-                    rate.name().key(),
-                    hundredths(rate.requestsPerSecond()),
-                    Math.round(rate.bytesPerSecond()));
-        }
-    }
-
-    private record Lists(List<Named> volumes, List<Named> users, List<Key> keys) {}
 
     public void list(HttpExchange exchange) throws IOException {
         Measure measure = switch (exchange.query("by")) {
@@ -52,14 +34,33 @@ public final class BusiestApi {
         authorizer.requireGrants();
         exchange.json(
                 200,
-                new Lists(
-                        busiest.volumes(measure).limit(limit).map(Named::new).toList(),
-                        busiest.users(measure).limit(limit).map(Named::new).toList(),
+                new BusiestNames(
+                        busiest.volumes(measure)
+                                .limit(limit)
+                                .map(BusiestApi::named)
+                                .toList(),
+                        busiest.users(measure)
+                                .limit(limit)
+                                .map(BusiestApi::named)
+                                .toList(),
                         busiest.keys(measure)
                                 .filter(rate -> maySee(authorizer, rate.name()))
                                 .limit(limit)
-                                .map(Key::new)
+                                .map(BusiestApi::key)
                                 .toList()));
+    }
+
+    private static BusiestNames.Named named(Rate<String> rate) {
+        return new BusiestNames.Named(
+                rate.name(), hundredths(rate.requestsPerSecond()), Math.round(rate.bytesPerSecond()));
+    }
+
+    private static BusiestNames.Key key(Rate<VolumeKey> rate) {
+        return new BusiestNames.Key(
+                rate.name().volume(),
+                rate.name().key(),
+                hundredths(rate.requestsPerSecond()),
+                Math.round(rate.bytesPerSecond()));
     }
 
     private static boolean maySee(Authorizer authorizer, VolumeKey name) {

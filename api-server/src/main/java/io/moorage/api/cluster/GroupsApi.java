@@ -10,14 +10,13 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.sdk.model.GroupInfo;
+import io.moorage.sdk.model.Items;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Raft groups and manual changes of their members, at /storage/groups. */
@@ -28,30 +27,19 @@ public final class GroupsApi {
         this.plane = plane;
     }
 
-    /** @param node name or id */
-    record NewMember(String node) {}
-
-    /**
-     * @param lost names or ids of the nodes that will not return
-     * @param acceptDataLoss false: only shows the plan
-     */
-    record Recovery(List<String> lost, boolean acceptDataLoss) {}
-
     public void list(HttpExchange exchange) throws IOException {
         exchange.json(
                 200,
-                Map.of(
-                        "items",
-                        plane.groups().snapshot().groups().stream()
-                                .map(GroupsApi::json)
-                                .toList()));
+                new Items<>(plane.groups().snapshot().groups().stream()
+                        .map(GroupsApi::json)
+                        .toList()));
     }
 
     public void show(HttpExchange exchange) throws IOException {
         exchange.json(200, json(group(exchange), plane.groups().snapshot()));
     }
 
-    private static Map<String, Object> json(GroupId group, ClusterSnapshot cluster) {
+    private static GroupInfo json(GroupId group, ClusterSnapshot cluster) {
         return cluster.group(group)
                 .map(GroupsApi::json)
                 .orElseThrow(() -> Problem.notFound("no storage node that answers has a replica of group " + group));
@@ -88,24 +76,23 @@ public final class GroupsApi {
     }
 
     public void recover(HttpExchange exchange) throws IOException {
-        Recovery body = exchange.body(Recovery.class);
+        GroupInfo.Recovery body = exchange.body(GroupInfo.Recovery.class);
         Set<String> lost = body.lost() == null ? Set.of() : new TreeSet<>(body.lost());
         GroupRecovery plan = plane.groups().recovery(group(exchange), lost);
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("group", plan.group().toString());
-        json.put("survivor", plan.survivor());
-        json.put("lost", plan.lost());
-        json.put("behind", plan.behind());
-        json.put("lastLogTerm", plan.lastLogTerm());
-        json.put("lastLogIndex", plan.lastLogIndex());
-        json.put("commitIndex", plan.commitIndex());
-        json.put("missingExtents", plan.missingExtents());
-        json.put("volumes", plan.volumes());
-        json.put("losses", plan.losses());
-        json.put(
-                "recoveredAs",
-                body.acceptDataLoss() ? plane.groups().recover(plan).toString() : null);
-        exchange.json(200, json);
+        exchange.json(
+                200,
+                new GroupInfo.RecoveryPlan(
+                        plan.group().toString(),
+                        plan.survivor(),
+                        List.copyOf(plan.lost()),
+                        List.copyOf(plan.behind()),
+                        plan.lastLogTerm(),
+                        plan.lastLogIndex(),
+                        plan.commitIndex(),
+                        plan.missingExtents(),
+                        plan.volumes(),
+                        plan.losses(),
+                        body.acceptDataLoss() ? plane.groups().recover(plan).toString() : null));
     }
 
     private static GroupId group(HttpExchange exchange) {
@@ -118,7 +105,7 @@ public final class GroupsApi {
     }
 
     private static String node(HttpExchange exchange) throws IOException {
-        NewMember body = exchange.body(NewMember.class);
+        GroupInfo.NodeChoice body = exchange.body(GroupInfo.NodeChoice.class);
         if (body.node() == null || body.node().isBlank()) {
             throw Problem.invalid("'node' is missing: the name of a storage node, or its id (name.incarnation)");
         }
@@ -129,41 +116,40 @@ public final class GroupsApi {
         return exchange.waitTime().orElse(ControlPlane.DEFAULT_WAIT);
     }
 
-    private static Map<String, Object> json(GroupSnapshot group) {
+    private static GroupInfo json(GroupSnapshot group) {
         ReplicaInfo description = group.description();
         Set<String> ids = new TreeSet<>(group.replicas().keySet());
         ids.addAll(group.memberIds());
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("id", group.id().toString());
-        json.put("leader", group.leaderId().orElse(null));
-        json.put("term", description.getTerm());
-        json.put("majority", !group.hasLostMajority());
-        json.put("volumes", description.getVolumes());
-        json.put("entries", description.getEntries());
-        json.put("storedBytes", description.getStoredBytes());
-        json.put("system", description.getSystem());
-        json.put(
-                "formerIds",
-                group.predecessors().stream().map(GroupId::toString).sorted().toList());
-        json.put("members", ids.stream().map(id -> member(id, group)).toList());
-        return json;
+        return new GroupInfo(
+                group.id().toString(),
+                group.leaderId().orElse(null),
+                description.getTerm(),
+                !group.hasLostMajority(),
+                description.getVolumes(),
+                description.getEntries(),
+                description.getStoredBytes(),
+                description.getSystem(),
+                group.predecessors().stream().map(GroupId::toString).sorted().toList(),
+                ids.stream().map(id -> member(id, group)).toList());
     }
 
-    private static Map<String, Object> member(String id, GroupSnapshot group) {
+    private static GroupInfo.Member member(String id, GroupSnapshot group) {
         ReplicaInfo replica = group.replica(id).orElse(null);
-        Map<String, Object> json = new TreeMap<>();
-        json.put("id", id);
-        json.put("node", Members.nameOf(id));
-        json.put("member", group.memberIds().contains(id));
-        json.put(
-                "state",
-                replica == null ? "unreachable" : lower(replica.getState().name(), "REPLICA_STATE_"));
-        json.put("role", replica == null ? "unknown" : lower(replica.getRole().name(), "ROLE_"));
-        json.put("lastLogIndex", replica == null ? null : replica.getLastLogIndex());
-        json.put("appliedIndex", replica == null ? null : replica.getAppliedIndex());
-        json.put("missingExtents", replica == null ? null : replica.getMissingExtents());
-        json.put("reason", replica == null ? "" : replica.getReason());
-        return json;
+        boolean isMember = group.memberIds().contains(id);
+        if (replica == null) {
+            return new GroupInfo.Member(
+                    id, Members.nameOf(id), isMember, "unreachable", "unknown", null, null, null, "");
+        }
+        return new GroupInfo.Member(
+                id,
+                Members.nameOf(id),
+                isMember,
+                lower(replica.getState().name(), "REPLICA_STATE_"),
+                lower(replica.getRole().name(), "ROLE_"),
+                replica.getLastLogIndex(),
+                replica.getAppliedIndex(),
+                (long) replica.getMissingExtents(),
+                replica.getReason());
     }
 
     private static String lower(String name, String prefix) {

@@ -8,6 +8,7 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.users.Users;
 import io.moorage.client.MoorageException;
+import io.moorage.sdk.model.HealthReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -42,17 +43,17 @@ public final class HealthApi {
     }
 
     public void live(HttpExchange exchange) throws IOException {
-        exchange.json(200, Map.of("status", "live"));
+        exchange.json(200, new HealthReport.Probe("live", null));
     }
 
     /** Ready means that a leader of the cluster answers this server. The Kubernetes API is not needed. */
     public void ready(HttpExchange exchange) throws IOException {
         String failure = probe().failure();
         if (failure == null) {
-            exchange.json(200, Map.of("status", "ready"));
+            exchange.json(200, new HealthReport.Probe("ready", null));
         } else {
             exchange.context().header("Retry-After", "2");
-            exchange.json(503, Map.of("status", "not ready", "reason", failure));
+            exchange.json(503, new HealthReport.Probe("not ready", failure));
         }
     }
 
@@ -106,22 +107,24 @@ public final class HealthApi {
                 reason = reason.isEmpty() ? trouble : reason + "; " + trouble;
             }
         }
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("status", unavailable ? "Unavailable" : degraded ? "Degraded" : "Ready");
-        json.put("reason", reason);
-        json.put("rebalancing", plane.rebalancing());
-        json.put("healing", plane.healing());
-        json.put("spaceWarning", plane.spaceWarning());
-        json.put("publicVolumes", publicVolumes(volumes));
+
         // They quote grants and policies, which only administrators may read.
         boolean showsRules = !unavailable && exchange.authorizer().principal().clusterRole() == Users.ClusterRole.ADMIN;
         List<String> names = volumes.stream()
                 .map(volume -> volume.volume().getSpec().getName())
                 .toList();
-        json.put("ruleWarnings", showsRules ? rules.list(names) : List.of());
-        json.put("volumes", volumes.stream().map(VolumesApi::json).toList());
-        json.put("nodes", nodes.stream().map(NodesApi::json).toList());
-        exchange.json(200, json);
+        exchange.json(
+                200,
+                new HealthReport(
+                        unavailable ? "Unavailable" : degraded ? "Degraded" : "Ready",
+                        reason,
+                        plane.rebalancing(),
+                        plane.healing(),
+                        plane.spaceWarning(),
+                        publicVolumes(volumes),
+                        showsRules ? rules.list(names) : List.of(),
+                        volumes.stream().map(VolumeJson::of).toList(),
+                        nodes.stream().map(NodesApi::json).toList()));
     }
 
     /** A group has no leader while it elects one, as after each transfer of leadership. That is no outage, so this waits for it. */

@@ -8,12 +8,11 @@ import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.protocol.v1.JobList;
 import io.moorage.protocol.v1.JobStatus;
+import io.moorage.sdk.model.JobInfo;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -46,11 +45,12 @@ public final class JobsApi {
         if (jobs.isEmpty() && !volume.isEmpty() && plane.volume(volume).isEmpty()) {
             throw unknownVolume(volume);
         }
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("budgetBytesPerSecond", unsigned(all.getBytesPerSecond()));
-        json.put("total", jobs.size());
-        json.put("items", jobs.stream().limit(MAX_JOBS).map(JobsApi::json).toList());
-        exchange.json(200, json);
+        exchange.json(
+                200,
+                new JobInfo.Listing(
+                        unsigned(all.getBytesPerSecond()),
+                        jobs.size(),
+                        jobs.stream().limit(MAX_JOBS).map(JobsApi::json).toList()));
     }
 
     private Problem unknownVolume(String name) {
@@ -67,40 +67,35 @@ public final class JobsApi {
                         + (names.isEmpty() ? "the cluster has no volumes" : "the volumes are " + valid));
     }
 
-    private static Map<String, @Nullable Object> json(JobStatus job) {
-        Map<String, @Nullable Object> json = new LinkedHashMap<>();
-        json.put("id", job.getId());
-        json.put("kind", job.getKind());
-        json.put("volume", Strings.emptyToNull(job.getVolume()));
-        json.put(
-                "owner",
+    private static JobInfo json(JobStatus job) {
+        return new JobInfo(
+                job.getId(),
+                job.getKind(),
+                Strings.emptyToNull(job.getVolume()),
                 job.hasOwner()
-                        ? new JobResource(
+                        ? new JobInfo.Owner(
                                 job.getOwner().getKind(), job.getOwner().getName())
-                        : null);
-        json.put("state", JobText.state(job.getState()));
-        json.put("what", job.getWhat());
-        json.put("why", job.getWhy());
-        json.put("waitsFor", Strings.emptyToNull(job.getWaitsFor()));
-        json.put("doneBytes", unsigned(job.getDoneBytes()));
-        json.put("leftBytes", job.hasLeftBytes() ? unsigned(job.getLeftBytes()) : null);
-        json.put("bytesPerSecond", unsigned(job.getBytesPerSecond()));
-        json.put("secondsLeft", job.hasSecondsLeft() ? unsigned(job.getSecondsLeft()) : null);
-        json.put("startedAt", time(job.getStartedMs()));
-        json.put("lastError", Strings.emptyToNull(job.getError()));
-        json.put("failures", Integer.toUnsignedLong(job.getFailures()));
-        json.put("failingSince", time(job.getFailingSinceMs()));
-        return json;
+                        : null,
+                JobText.state(job.getState()),
+                job.getWhat(),
+                job.getWhy(),
+                Strings.emptyToNull(job.getWaitsFor()),
+                unsigned(job.getDoneBytes()),
+                job.hasLeftBytes() ? unsigned(job.getLeftBytes()) : null,
+                unsigned(job.getBytesPerSecond()),
+                job.hasSecondsLeft() ? unsigned(job.getSecondsLeft()) : null,
+                time(job.getStartedMs()),
+                Strings.emptyToNull(job.getError()),
+                Integer.toUnsignedLong(job.getFailures()),
+                time(job.getFailingSinceMs()));
     }
-
-    record JobResource(String kind, String name) {}
 
     /** Caps a uint64 at the largest number that clients can read as an int64. */
     private static long unsigned(long value) {
         return value < 0 ? Long.MAX_VALUE : value;
     }
 
-    private static @Nullable String time(long epochMs) {
-        return epochMs == 0 ? null : Instant.ofEpochMilli(epochMs).toString();
+    private static @Nullable Instant time(long epochMs) {
+        return epochMs == 0 ? null : Instant.ofEpochMilli(epochMs);
     }
 }

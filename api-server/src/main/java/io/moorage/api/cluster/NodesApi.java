@@ -9,11 +9,11 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.NodeState;
 import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.sdk.model.Items;
+import io.moorage.sdk.model.NodeStatus;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.Locale;
-import java.util.Map;
 import java.util.OptionalInt;
 
 /** Storage nodes, at /storage/nodes. */
@@ -24,15 +24,9 @@ public final class NodesApi {
         this.plane = plane;
     }
 
-    /** @param count number of nodes that the cluster should have; null: one more than now */
-    record NewNodes(Integer count) {}
-
-    /** @param maintenance none, cordoned or drained, as {@link #json} shows it */
-    record Changes(String maintenance) {}
-
     public void list(HttpExchange exchange) throws IOException {
         exchange.json(
-                200, Map.of("items", plane.nodes().stream().map(NodesApi::json).toList()));
+                200, new Items<>(plane.nodes().stream().map(NodesApi::json).toList()));
     }
 
     public void show(HttpExchange exchange) throws IOException {
@@ -44,7 +38,7 @@ public final class NodesApi {
 
     /** Changes the number of nodes. */
     public void scale(HttpExchange exchange) throws IOException {
-        OptionalInt count = exchange.optionalBody(NewNodes.class)
+        OptionalInt count = exchange.optionalBody(NodeStatus.Scaling.class)
                 .filter(body -> body.count() != null)
                 .map(body -> OptionalInt.of(body.count()))
                 .orElse(OptionalInt.empty());
@@ -63,7 +57,7 @@ public final class NodesApi {
 
     /** Changes the fields that the body has. */
     public void update(HttpExchange exchange) throws IOException {
-        String maintenance = exchange.body(Changes.class).maintenance();
+        String maintenance = exchange.body(NodeStatus.Changes.class).maintenance();
         if (maintenance == null) {
             show(exchange);
         } else {
@@ -73,7 +67,7 @@ public final class NodesApi {
 
     /** Sets all fields. */
     public void replace(HttpExchange exchange) throws IOException {
-        String maintenance = exchange.body(Changes.class).maintenance();
+        String maintenance = exchange.body(NodeStatus.Changes.class).maintenance();
         maintain(exchange, maintenance == null ? "none" : maintenance);
     }
 
@@ -107,56 +101,47 @@ public final class NodesApi {
         return exchange.pathParam("node");
     }
 
-    public static Map<String, Object> json(ManagedNode status) {
-        Map<String, Object> json = new LinkedHashMap<>();
+    public static NodeStatus json(ManagedNode status) {
         NodeInfo info = status.view().info().orElse(NodeInfo.getDefaultInstance());
-        json.put("name", status.name());
-        json.put("id", info.getId());
-        json.put("incarnation", info.getIncarnation());
-        json.put("address", status.view().address());
-        json.put("raftAddress", info.getRaftAddress());
-        json.put("version", info.getVersion());
-        json.put("state", status.view().reachable() ? state(info.getState()) : "Unreachable");
-        json.put("cordoned", status.cordoned());
-        json.put("maintenance", status.maintenance());
-        json.put("zone", info.getZone());
-        json.put("capacityBytes", info.getCapacityBytes());
-        json.put("freeBytes", info.getFreeBytes());
-        json.put("diskId", info.getDiskId());
-        json.put(
-                "startedAt",
-                status.view().reachable()
-                        ? Instant.ofEpochMilli(info.getStartedAtMs()).toString()
-                        : null);
-        json.put("error", status.view().error());
-        json.put(
-                "replicas",
+        boolean answers = status.view().reachable();
+        return new NodeStatus(
+                status.name(),
+                info.getId(),
+                info.getIncarnation(),
+                status.view().address(),
+                info.getRaftAddress(),
+                info.getVersion(),
+                answers ? state(info.getState()) : "Unreachable",
+                status.cordoned(),
+                status.maintenance(),
+                info.getZone(),
+                info.getCapacityBytes(),
+                info.getFreeBytes(),
+                info.getDiskId(),
+                answers ? Instant.ofEpochMilli(info.getStartedAtMs()) : null,
+                status.view().error(),
                 status.view().replicas().stream().map(NodesApi::replica).toList());
-        return json;
     }
 
-    private static Map<String, Object> replica(ReplicaInfo replica) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("group", GroupId.of(replica.getGroupId()).toString());
-        json.put("role", lower(replica.getRole().name(), "ROLE_"));
-        json.put("term", replica.getTerm());
-        json.put("leader", replica.getLeaderNodeId());
-        json.put("state", lower(replica.getState().name(), "REPLICA_STATE_"));
-        json.put("reason", replica.getReason());
-        json.put(
-                "members",
-                replica.getMembersList().stream().map(m -> m.getNodeId()).toList());
-        json.put("commitIndex", replica.getCommitIndex());
-        json.put("appliedIndex", replica.getAppliedIndex());
-        json.put("snapshotIndex", replica.getSnapshotIndex());
-        json.put("lastLogIndex", replica.getLastLogIndex());
-        json.put("lag", Math.max(0, replica.getCommitIndex() - replica.getAppliedIndex()));
-        json.put("missingExtents", replica.getMissingExtents());
-        json.put("volumes", replica.getVolumes());
-        json.put("entries", replica.getEntries());
-        json.put("storedBytes", replica.getStoredBytes());
-        json.put("system", replica.getSystem());
-        return json;
+    private static NodeStatus.Replica replica(ReplicaInfo replica) {
+        return new NodeStatus.Replica(
+                GroupId.of(replica.getGroupId()).toString(),
+                lower(replica.getRole().name(), "ROLE_"),
+                replica.getTerm(),
+                replica.getLeaderNodeId(),
+                lower(replica.getState().name(), "REPLICA_STATE_"),
+                replica.getReason(),
+                replica.getMembersList().stream().map(m -> m.getNodeId()).toList(),
+                replica.getCommitIndex(),
+                replica.getAppliedIndex(),
+                replica.getSnapshotIndex(),
+                replica.getLastLogIndex(),
+                Math.max(0, replica.getCommitIndex() - replica.getAppliedIndex()),
+                replica.getMissingExtents(),
+                replica.getVolumes(),
+                replica.getEntries(),
+                replica.getStoredBytes(),
+                replica.getSystem());
     }
 
     private static String state(NodeState state) {

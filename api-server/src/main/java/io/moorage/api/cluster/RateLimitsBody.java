@@ -2,19 +2,25 @@ package io.moorage.api.cluster;
 
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.errors.Problem;
+import io.moorage.sdk.model.RequestRates;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** The field rateLimits of a volume or a user in a request. 0 removes a limit, and null leaves it as it is. */
+/** Checks and shows the field rateLimits of a volume or a user. */
 @NullMarked
-record RateLimitsBody(
-        @Nullable Long requestsPerSecond, @Nullable Long bytesPerSecond) {
+final class RateLimitsBody {
     private static final long MAX_REQUESTS = 1_000_000_000;
     private static final long MIN_BYTES = 1024;
 
+    private RateLimitsBody() {}
+
+    static RequestRates json(RateLimits limits) {
+        return new RequestRates(limits.requestsPerSecond(), limits.bytesPerSecond());
+    }
+
     /** @throws Problem 400 if a value is out of the range that the resources allow */
-    static RateLimits.Update update(@Nullable RateLimitsBody body) {
+    static RateLimits.Update update(RequestRates.@Nullable Changes body) {
         if (body == null) {
             return RateLimits.Update.NOTHING;
         }
@@ -32,8 +38,8 @@ record RateLimitsBody(
     }
 
     /** Sets the missing fields to no limit. */
-    static RateLimitsBody withDefaults(@Nullable RateLimitsBody body) {
+    static RequestRates.Changes withDefaults(RequestRates.@Nullable Changes body) {
         RateLimits limits = update(body).applyTo(RateLimits.NONE);
-        return new RateLimitsBody(limits.requestsPerSecond(), limits.bytesPerSecond());
+        return new RequestRates.Changes(limits.requestsPerSecond(), limits.bytesPerSecond());
     }
 }

@@ -1,6 +1,5 @@
 package io.moorage.api.cluster;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Permission;
@@ -8,16 +7,14 @@ import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.security.RoutePermission;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.sdk.model.VolumeResource;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /** The StorageCluster at /storage/cluster, and the Volume resources below /storage/volumes/{volume}. */
 @NullMarked
 public final class ResourcesApi {
     private final ResourceAccess resources;
-
-    record SpecBody(@Nullable Long generation, @Nullable JsonNode spec) {}
 
     public ResourcesApi(ResourceAccess resources) {
         this.resources = resources;
@@ -38,7 +35,7 @@ public final class ResourcesApi {
     }
 
     public void replace(HttpExchange exchange) throws IOException {
-        SpecBody body = exchange.body(SpecBody.class);
+        VolumeResource.Replacement body = exchange.body(VolumeResource.Replacement.class);
         if (body.generation() == null || body.spec() == null || !body.spec().isObject()) {
             throw Problem.invalid("the body needs the fields 'generation', as GET shows it, and 'spec', an object");
         }

@@ -12,6 +12,9 @@ import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
+import io.moorage.sdk.model.TrafficReport;
+import io.moorage.sdk.model.TrafficReport.Growth;
+import io.moorage.sdk.model.TrafficReport.Point;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -75,28 +78,6 @@ public final class TrafficHistory implements AutoCloseable {
 
     /** Stored bytes by minute, one for each hour with traffic. */
     record SpaceSamples(Map<Long, Long> storedBytes) {}
-
-    /** Average rates of one minute. The latencies are null without requests, and the space if it is not known. */
-    public record Point(
-            String time,
-            double requestsPerSecond,
-            double errorsPerSecond,
-            long readBytesPerSecond,
-            long writtenBytesPerSecond,
-            @Nullable Double medianMs,
-            @Nullable Double p99Ms,
-            @Nullable Long usedBytes) {}
-
-    /** How fast the stored data with all its replicas has grown since a time; negative if it has shrunk. */
-    public record Growth(long bytesPerDay, String since) {}
-
-    /** The problem says why the figures of other servers may be missing; "" if they are not. */
-    public record Overview(
-            List<Point> minutes,
-            List<Rate<String>> volumes,
-            List<Rate<String>> users,
-            @Nullable Growth growth,
-            String problem) {}
 
     private record Others(List<ServerTraffic> servers, Map<Long, Long> space, String problem) {}
 
@@ -233,7 +214,7 @@ public final class TrafficHistory implements AutoCloseable {
     }
 
     /** Sums up all servers. Waits at most half a second for the volume {@code system}, because this is needed most in an outage. */
-    public Overview overview() {
+    public TrafficReport overview() {
         Others known = awaitOthers();
         long now = clock.millis() / MINUTE_MS;
         ServerTraffic own = own();
@@ -263,7 +244,7 @@ public final class TrafficHistory implements AutoCloseable {
             }
         }
         List<ServerTraffic> all = Stream.concat(Stream.of(own), active.stream()).toList();
-        return new Overview(
+        return new TrafficReport(
                 points,
                 busiest(all, ServerTraffic::volumes),
                 busiest(all, ServerTraffic::users),
@@ -315,7 +296,7 @@ public final class TrafficHistory implements AutoCloseable {
                 used.get(minute));
     }
 
-    private static List<Rate<String>> busiest(
+    private static List<TrafficReport.Rate> busiest(
             List<ServerTraffic> all, Function<ServerTraffic, List<Rate<String>>> rates) {
         Map<String, Rate<String>> byName = new TreeMap<>();
         all.stream()
@@ -331,6 +312,7 @@ public final class TrafficHistory implements AutoCloseable {
                 .sorted(Comparator.<Rate<String>>comparingDouble(Rate::requestsPerSecond)
                         .reversed())
                 .limit(BUSIEST)
+                .map(rate -> new TrafficReport.Rate(rate.name(), rate.requestsPerSecond(), rate.bytesPerSecond()))
                 .toList();
     }
 

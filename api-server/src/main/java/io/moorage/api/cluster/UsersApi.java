@@ -15,9 +15,11 @@ import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.users.Users.User;
 import io.moorage.protocol.KeyPrefixes;
+import io.moorage.sdk.model.Items;
+import io.moorage.sdk.model.RequestRates;
+import io.moorage.sdk.model.UserInfo;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -37,33 +39,12 @@ public final class UsersApi {
         this.policies = policies;
     }
 
-    record GrantBody(String volume, String prefix, String access) {}
-
-    /** @param clusterRole Metrics, Viewer, Operator or Admin; null = none */
-    record CreateBody(
-            String name,
-            String clusterRole,
-            List<GrantBody> grants,
-            RateLimitsBody rateLimits,
-            String accessKeyId,
-            String secretAccessKey) {}
-
-    record SubjectBody(String kind, String name) {}
-
-    record UpdateBody(
-            String clusterRole,
-            List<GrantBody> grants,
-            List<SubjectBody> subjects,
-            Boolean suspended,
-            RateLimitsBody rateLimits) {}
-
     public void list(HttpExchange exchange) throws IOException {
-        exchange.json(
-                200, Map.of("items", users.all().stream().map(UsersApi::json).toList()));
+        exchange.json(200, new Items<>(users.all().stream().map(UsersApi::json).toList()));
     }
 
     public void create(HttpExchange exchange) throws IOException {
-        CreateBody body = exchange.body(CreateBody.class);
+        UserInfo.Request body = exchange.body(UserInfo.Request.class);
         if (body.name() == null || body.name().isEmpty()) {
             throw Problem.invalid("field 'name' is missing");
         }
@@ -87,15 +68,14 @@ public final class UsersApi {
     }
 
     private static void answerWithSecret(HttpExchange exchange, int status, AccessKey key) throws IOException {
-        Map<String, Object> json = json(key.user());
-        json.put("secretAccessKey", key.secret());
+
         exchange.context().header("Cache-Control", "no-store");
-        exchange.json(status, json);
+        exchange.json(status, json(key.user(), key.secret()));
     }
 
     /** Changes the fields that the body has. */
     public void update(HttpExchange exchange) throws IOException {
-        UpdateBody body = exchange.body(UpdateBody.class);
+        UserInfo.Changes body = exchange.body(UserInfo.Changes.class);
         Users.UserChange change = new Users.UserChange(
                 Optional.ofNullable(body.clusterRole()).map(UsersApi::role),
                 Optional.ofNullable(body.grants())
@@ -108,7 +88,7 @@ public final class UsersApi {
         exchange.json(200, json(users.update(exchange.pathParam("user"), change)));
     }
 
-    private static Users.Subject subject(SubjectBody body) {
+    private static Users.Subject subject(UserInfo.Subject body) {
         if (body == null || body.name() == null || body.name().isEmpty()) {
             throw Problem.invalid("a subject needs the fields 'kind' and 'name'");
         }
@@ -131,19 +111,20 @@ public final class UsersApi {
     /** Shows the sender of the request: name, rights, and how it was authenticated. */
     public void whoami(HttpExchange exchange) throws IOException {
         Principal principal = exchange.authorizer().principal();
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("name", principal.name());
-        json.put("accounts", principal.users().stream().map(User::name).toList());
-        json.put("clusterRole", principal.clusterRole().title());
-        json.put("grants", principal.grants().map(UsersApi::json).toList());
-        json.put("rateLimits", strictestLimits(principal));
-        json.put("credential", principal.credential());
-        exchange.json(200, json);
+        exchange.json(
+                200,
+                new UserInfo.Sender(
+                        principal.name(),
+                        principal.users().stream().map(User::name).toList(),
+                        principal.clusterRole().title(),
+                        principal.grants().map(UsersApi::json).toList(),
+                        strictestLimits(principal),
+                        principal.credential()));
     }
 
     /** The limits of all users of a token apply. */
-    private static RateLimits strictestLimits(Principal principal) {
-        return new RateLimits(
+    private static RequestRates strictestLimits(Principal principal) {
+        return new RequestRates(
                 lowest(principal, RateLimits::requestsPerSecond), lowest(principal, RateLimits::bytesPerSecond));
     }
 
@@ -182,15 +163,7 @@ public final class UsersApi {
         Decision decision = user.filter(User::suspended).isPresent()
                 ? new Decision(false, "the user is suspended")
                 : new Authorizer(principal, Map::of, policies).decide(permission, scope);
-        exchange.json(
-                200,
-                Map.of(
-                        "allowed",
-                        decision.allowed(),
-                        "rule",
-                        decision.rule(),
-                        "publicAccess",
-                        policies.publicAccess(volume)));
+        exchange.json(200, new UserInfo.Verdict(decision.allowed(), decision.rule(), policies.publicAccess(volume)));
     }
 
     private static ClusterRole role(String title) {
@@ -201,7 +174,7 @@ public final class UsersApi {
                         "clusterRole '" + title + "' must be Metrics, Viewer, Operator or Admin, or be left out"));
     }
 
-    private static AccessGrant grant(GrantBody body) {
+    private static AccessGrant grant(UserInfo.Grant body) {
         if (body == null || body.volume() == null || body.access() == null) {
             throw Problem.invalid("a grant needs the fields 'volume' and 'access'");
         }
@@ -226,28 +199,26 @@ public final class UsersApi {
         return grant;
     }
 
-    private static Map<String, Object> json(User user) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("name", user.name());
-        json.put("accessKeyId", user.accessKeyId());
-        json.put("suspended", user.suspended());
-        json.put("clusterRole", user.clusterRole().title());
-        json.put("grants", user.grants().stream().map(UsersApi::json).toList());
-        json.put(
-                "subjects",
-                user.subjects().stream()
-                        .map(subject -> new SubjectBody(subject.kind().title(), subject.name()))
-                        .toList());
-        json.put("rateLimits", user.rateLimits());
-        json.put("createdAt", user.created().toString());
-        return json;
+    private static UserInfo json(User user) {
+        return json(user, null);
     }
 
-    private static Map<String, Object> json(AccessGrant grant) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("volume", grant.volume());
-        json.put("prefix", grant.prefix());
-        json.put("access", grant.access().title());
-        return json;
+    private static UserInfo json(User user, String secret) {
+        return new UserInfo(
+                user.name(),
+                user.accessKeyId(),
+                user.suspended(),
+                user.clusterRole().title(),
+                user.grants().stream().map(UsersApi::json).toList(),
+                user.subjects().stream()
+                        .map(subject -> new UserInfo.Subject(subject.kind().title(), subject.name()))
+                        .toList(),
+                RateLimitsBody.json(user.rateLimits()),
+                user.created(),
+                secret);
+    }
+
+    private static UserInfo.Grant json(AccessGrant grant) {
+        return new UserInfo.Grant(grant.volume(), grant.prefix(), grant.access().title());
     }
 }

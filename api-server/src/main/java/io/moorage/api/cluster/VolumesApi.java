@@ -1,6 +1,7 @@
 package io.moorage.api.cluster;
 
-import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.ControlPlane.CloneOrigin;
 import io.moorage.admin.control.ControlPlane.Reduction;
@@ -8,7 +9,6 @@ import io.moorage.admin.control.ControlPlane.VolumeChange;
 import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.admin.control.ControlPlane.VolumeUpdate;
 import io.moorage.admin.control.ManagedVolume;
-import io.moorage.admin.placement.CodedSpace;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.history.StateSelector;
 import io.moorage.api.http.HttpExchange;
@@ -18,27 +18,23 @@ import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.MoorageException;
-import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.NumberText;
 import io.moorage.protocol.config.WholeNumbers;
 import io.moorage.protocol.stripe.CodeChoice;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
-import io.moorage.protocol.v1.FormPolicy;
-import io.moorage.protocol.v1.LoanTotal;
-import io.moorage.protocol.v1.MetadataItem;
-import io.moorage.protocol.v1.VersioningState;
-import io.moorage.protocol.v1.Volume;
-import io.moorage.protocol.v1.VolumeUsage;
+import io.moorage.sdk.model.Items;
+import io.moorage.sdk.model.NewVolume;
+import io.moorage.sdk.model.VolumeChanges;
+import io.moorage.sdk.model.VolumeChangesBuilder;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
-import java.math.BigDecimal;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /** Volumes, at /storage/volumes. */
@@ -58,114 +54,19 @@ public final class VolumesApi {
     private static final long MIN_CHANGE_BYTES = 1024;
     private static final Duration MAX_HISTORY_WINDOW = Duration.ofDays(365);
 
-    record QuotaBody(Long bytes, Long entries) {
-        @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
-        QuotaBody {}
-
-        /** A size alone is the quota of bytes. */
-        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
-        static QuotaBody ofSize(String size) {
-            return new QuotaBody(WholeNumbers.parse("bytes", size, 0, Long.MAX_VALUE), null);
-        }
-
-        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
-        static QuotaBody ofBytes(long bytes) {
-            return new QuotaBody(bytes, null);
-        }
-
-        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
-        static QuotaBody ofBytes(double bytes) {
-            return ofBytes(NumberText.whole(BigDecimal.valueOf(bytes), Double.toString(bytes), 0, Long.MAX_VALUE));
-        }
-    }
-
-    record CreateBody(
-            String name,
-            Integer replicas,
-            QuotaBody quota,
-            String consistency,
-            Map<String, String> labels,
-            CloneBody cloneFrom,
-            ChangesBody changes,
-            Long historyWindowSeconds,
-            String compression,
-            Boolean deduplication,
-            String erasureCoding,
-            ControlPlane.KeyChoice encryption,
-            RateLimitsBody rateLimits,
-            Boolean mountable) {
-        UpdateBody settings() {
-            return new UpdateBody(
-                    quota,
-                    consistency,
-                    labels,
-                    changes,
-                    historyWindowSeconds,
-                    compression,
-                    deduplication,
-                    erasureCoding,
-                    encryption,
-                    rateLimits,
-                    mountable);
-        }
-    }
-
-    record CloneBody(String volume, String snapshot, String at) {}
-
-    /**
-     * How much of a change feed is retained.
-     *
-     * @param maxCount number of changes; 0 = none; null = the default, 100,000
-     * @param maxValueBytes values that were overwritten since; null = the default, 64 MiB
-     */
-    record ChangesBody(Long maxCount, Long maxValueBytes) {}
-
-    record UpdateBody(
-            QuotaBody quota,
-            String consistency,
-            Map<String, String> labels,
-            ChangesBody changes,
-            Long historyWindowSeconds,
-            String compression,
-            Boolean deduplication,
-            String erasureCoding,
-            ControlPlane.KeyChoice encryption,
-            RateLimitsBody rateLimits,
-            Boolean mountable) {
-        /** Sets the missing fields to what a new volume has. Keeps history window, compression, deduplication and erasure coding: changing them discards or rewrites data. */
-        UpdateBody withDefaults() {
-            return new UpdateBody(
-                    new QuotaBody(
-                            quota == null || quota.bytes() == null ? Long.valueOf(0) : quota.bytes(),
-                            quota == null || quota.entries() == null ? Long.valueOf(0) : quota.entries()),
-                    consistency == null ? name(Consistency.CONSISTENCY_QUORUM) : consistency,
-                    labels == null ? Map.of() : labels,
-                    changes == null ? new ChangesBody(null, null) : changes,
-                    historyWindowSeconds,
-                    compression,
-                    deduplication,
-                    erasureCoding,
-                    encryption,
-                    RateLimitsBody.withDefaults(rateLimits),
-                    mountable);
-        }
-    }
-
     public void list(HttpExchange exchange) throws IOException {
         List<ManagedVolume> volumes = exchange.flag("deleted") ? plane.deletedVolumes() : plane.volumes();
         exchange.json(
                 200,
-                Map.of(
-                        "items",
-                        volumes.stream()
-                                .filter(volume -> exchange.authorizer()
-                                        .sees(volume.volume().getSpec().getName()))
-                                .map(this::jsonWithAccess)
-                                .toList()));
+                new Items<>(volumes.stream()
+                        .filter(volume -> exchange.authorizer()
+                                .sees(volume.volume().getSpec().getName()))
+                        .map(this::jsonWithAccess)
+                        .toList()));
     }
 
     public void create(HttpExchange exchange) throws IOException {
-        CreateBody body = exchange.body(CreateBody.class);
+        NewVolume body = read(exchange, NewVolume.class);
         if (body.name() == null || body.name().isEmpty()) {
             throw Problem.invalid("field 'name' is missing");
         }
@@ -188,21 +89,22 @@ public final class VolumesApi {
                 waitTime(exchange));
         exchange.context().header("Location", "/storage/volumes/" + body.name());
         if (change.complete()) {
-            exchange.json(change.existed() ? 200 : 201, json(change.volume()));
+            exchange.json(change.existed() ? 200 : 201, VolumeJson.of(change.volume()));
         } else {
             accepted(exchange, body.name(), change.volume());
         }
     }
 
     /** A grant is not enough to name a Secret: it may be the key of another user. */
-    private static Optional<ControlPlane.KeyChoice> keyChoice(HttpExchange exchange, ControlPlane.KeyChoice choice) {
+    private static Optional<ControlPlane.KeyChoice> keyChoice(HttpExchange exchange, VolumeChanges.KeyChoice choice) {
         if (choice != null && choice.keySecret() != null) {
             exchange.authorizer().check(ClusterRole.ADMIN);
         }
-        return Optional.ofNullable(choice);
+        return Optional.ofNullable(choice)
+                .map(given -> new ControlPlane.KeyChoice(given.keySecret(), given.keyGeneration()));
     }
 
-    private CloneOrigin cloneOrigin(HttpExchange exchange, CloneBody from) {
+    private CloneOrigin cloneOrigin(HttpExchange exchange, NewVolume.Origin from) {
         if (from.volume() == null || from.volume().isEmpty()) {
             throw Problem.invalid("field 'cloneFrom.volume' is missing; name the volume to clone");
         }
@@ -219,10 +121,8 @@ public final class VolumesApi {
         exchange.json(200, jsonWithAccess(status.orElseThrow(() -> missing(name))));
     }
 
-    private Map<String, Object> jsonWithAccess(ManagedVolume volume) {
-        Map<String, Object> json = json(volume);
-        json.put("publicAccess", publicAccess(policies, volume));
-        return json;
+    private VolumeInfo jsonWithAccess(ManagedVolume volume) {
+        return VolumeJson.of(volume, publicAccess(policies, volume));
     }
 
     /** Returns what opens a volume to everybody; "" if nothing does. */
@@ -237,15 +137,51 @@ public final class VolumesApi {
 
     /** Changes the fields that the body has. */
     public void update(HttpExchange exchange) throws IOException {
-        update(exchange, exchange.body(UpdateBody.class));
+        update(exchange, read(exchange, VolumeChanges.class));
     }
 
     /** Sets all fields that can change. */
     public void replace(HttpExchange exchange) throws IOException {
-        update(exchange, exchange.body(UpdateBody.class).withDefaults());
+        update(exchange, withDefaults(read(exchange, VolumeChanges.class)));
     }
 
-    private void update(HttpExchange exchange, UpdateBody body) throws IOException {
+    /** Reads a body in which a size alone is the quota of bytes. */
+    private static <T> T read(HttpExchange exchange, Class<T> type) throws IOException {
+        return read(exchange.body(JsonNode.class), type);
+    }
+
+    static <T> T read(JsonNode body, Class<T> type) throws IOException {
+        JsonNode quota = body.path("quota");
+        if (body instanceof ObjectNode fields && (quota.isTextual() || quota.isNumber())) {
+            try {
+                long bytes = quota.isTextual()
+                        ? WholeNumbers.parse("bytes", quota.asText(), 0, Long.MAX_VALUE)
+                        : NumberText.whole(quota.decimalValue(), quota.asText(), 0, Long.MAX_VALUE);
+                fields.putObject("quota").put("bytes", bytes);
+            } catch (IllegalArgumentException e) {
+                throw Problem.invalid("field 'quota': " + e.getMessage());
+            }
+        }
+        return HttpExchange.parse(HttpExchange.JSON.writeValueAsBytes(body), type);
+    }
+
+    /**
+     * Sets the missing fields to what a new volume has. Keeps history window, compression, deduplication and erasure coding: changing them
+     * discards or rewrites data.
+     */
+    private static VolumeChanges withDefaults(VolumeChanges body) {
+        return VolumeChangesBuilder.builder(body)
+                .quota(new VolumeChanges.NewQuota(
+                        quota(body.quota(), true).orElse(0L),
+                        quota(body.quota(), false).orElse(0L)))
+                .consistency(Objects.requireNonNullElse(body.consistency(), "quorum"))
+                .labels(Objects.requireNonNullElse(body.labels(), Map.of()))
+                .changes(Objects.requireNonNullElse(body.changes(), new VolumeChanges.NewRetention(null, null)))
+                .rateLimits(RateLimitsBody.withDefaults(body.rateLimits()))
+                .build();
+    }
+
+    private void update(HttpExchange exchange, VolumeChanges body) throws IOException {
         String name = exchange.pathParam("volume");
         exchange.authorizer().checkManages(name);
         if (body.historyWindowSeconds() != null || body.encryption() != null) {
@@ -254,13 +190,13 @@ public final class VolumesApi {
         }
         VolumeChange change = plane.updateVolume(name, settings(exchange, body), waitTime(exchange));
         if (change.complete()) {
-            exchange.json(200, json(change.volume()));
+            exchange.json(200, VolumeJson.of(change.volume()));
         } else {
             accepted(exchange, name, change.volume());
         }
     }
 
-    private static VolumeUpdate settings(HttpExchange exchange, UpdateBody body) {
+    private static VolumeUpdate settings(HttpExchange exchange, VolumeChanges body) {
         return new VolumeUpdate(
                 quota(body.quota(), true),
                 quota(body.quota(), false),
@@ -293,14 +229,14 @@ public final class VolumesApi {
     /** Answers 202: the operator carries the change out. The link (relation "monitor", RFC 5989) shows its progress. */
     private static void accepted(HttpExchange exchange, String name, ManagedVolume status) throws IOException {
         exchange.context().header("Link", "</storage/volumes/" + name + "?wait=30s>; rel=\"monitor\"");
-        exchange.json(202, json(status));
+        exchange.json(202, VolumeJson.of(status));
     }
 
     private static Problem missing(String name) {
         return new Problem(404, "volume-not-found", "there is no volume '" + name + "'");
     }
 
-    private static Optional<Long> quota(QuotaBody quota, boolean bytes) {
+    private static Optional<Long> quota(VolumeChanges.NewQuota quota, boolean bytes) {
         Long value = quota == null ? null : bytes ? quota.bytes() : quota.entries();
         if (value != null && value < 0) {
             throw Problem.invalid(
@@ -309,7 +245,7 @@ public final class VolumesApi {
         return Optional.ofNullable(value);
     }
 
-    private static ChangeRetention retention(ChangesBody changes) {
+    private static ChangeRetention retention(VolumeChanges.NewRetention changes) {
         Long count = changes.maxCount();
         Long bytes = changes.maxValueBytes();
         if (count != null && (count < 0 || count > MAX_CHANGES)) {
@@ -350,143 +286,5 @@ public final class VolumesApi {
 
     private static Optional<Consistency> consistency(String value) {
         return Optional.ofNullable(value).map(v -> HttpExchange.consistency("consistency", v));
-    }
-
-    public static Map<String, Object> json(ManagedVolume status) {
-        Volume volume = status.volume();
-        VolumeUsage usage = volume.getUsage();
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("name", volume.getSpec().getName());
-        json.put("id", Long.toString(volume.getId()));
-        json.put("group", status.group() == null ? null : status.group().toString());
-        json.put("replicas", status.replicas());
-        json.put("consistency", name(volume.getSpec().getConsistency()));
-        json.put("versioning", name(volume.getSpec().getVersioning()));
-        json.put(
-                "quota",
-                ordered(
-                        "bytes", volume.getSpec().getQuotaBytes(),
-                        "entries", volume.getSpec().getQuotaEntries()));
-        json.put("rateLimits", status.rateLimits());
-        FormPolicy form = volume.getSpec().getForm();
-        json.put(
-                "compression",
-                form.getCodec().name().substring("CODEC_".length()).toLowerCase(Locale.ROOT));
-        json.put("deduplication", form.getDeduplicate());
-        json.put("erasureCoding", status.coding().setting().toLowerCase(Locale.ROOT));
-        CodedSpace coded = CodedSpace.of(volume, status.replicas());
-        json.put(
-                "redundancy",
-                ordered(
-                        "code",
-                                volume.getSpec().getErasureCode().isEmpty()
-                                        ? null
-                                        : volume.getSpec().getErasureCode(),
-                        "codedBytes", coded.codedBytes(),
-                        "savedBytes", coded.savedBytes(),
-                        "bytes", status.coding().bytes(),
-                        "names", status.coding().names()));
-        json.put("mountable", volume.getSpec().getMountable());
-        if (volume.getSpec().getMountable()) {
-            json.put(
-                    "tree",
-                    ordered(
-                            "ready",
-                            volume.hasTree() && !volume.getTree().getBuilding(),
-                            "misfits",
-                            volume.getTree().getMisfits()));
-        }
-        ChangeRetention changes = volume.getSpec().getChanges();
-        json.put(
-                "changes",
-                ordered(
-                        "maxCount", changes.getOff() ? 0 : changes.getMaxCount() == 0 ? 100_000 : changes.getMaxCount(),
-                        "maxValueBytes", changes.getMaxValueBytes() == 0 ? 64 << 20 : changes.getMaxValueBytes()));
-        json.put("historyWindowSeconds", volume.getSpec().getHistoryWindowMs() / 1000);
-        json.put(
-                "historySince",
-                volume.hasHistoryHorizon()
-                        ? Instant.ofEpochMilli(volume.getHistoryHorizon().getTimeMs())
-                                .toString()
-                        : null);
-        Map<String, String> labels = new LinkedHashMap<>();
-        for (MetadataItem label : volume.getSpec().getLabelsList()) {
-            labels.put(label.getName(), label.getValue());
-        }
-        json.put("labels", labels);
-        status.encryption().ifPresent(encryption -> json.put("encryption", encryption));
-        json.put(
-                "createdAt",
-                volume.getCreatedAtMs() == 0
-                        ? null
-                        : Instant.ofEpochMilli(volume.getCreatedAtMs()).toString());
-        json.put("version", Long.toString(volume.getVersion()));
-        json.put(
-                "usage",
-                ordered(
-                        "entries",
-                        usage.getEntries(),
-                        "bytes",
-                        usage.getLogicalBytes(),
-                        "storedBytes",
-                        usage.getStoredBytes() - ColdPlaces.coldBytes(volume),
-                        "coldBytes",
-                        ColdPlaces.coldBytes(volume),
-                        "borrowedBytes",
-                        volume.getLoansList().stream()
-                                .mapToLong(LoanTotal::getStoredBytes)
-                                .sum(),
-                        "extents",
-                        usage.getExtents(),
-                        "outdatedExtents",
-                        volume.getOutdatedExtents(),
-                        "historyEntries",
-                        usage.getHistoryEntries()));
-        json.put("status", status(status));
-        return json;
-    }
-
-    private static Map<String, Object> status(ManagedVolume status) {
-        List<Map<String, Object>> replicas = status.members().stream()
-                .map(replica -> ordered(
-                        "node", replica.node(),
-                        "nodeId", replica.nodeId(),
-                        "role", replica.role(),
-                        "lag", replica.lag(),
-                        "missingExtents", replica.missingExtents(),
-                        "state", replica.state()))
-                .toList();
-        String phase = status.phase().name();
-        return ordered(
-                "phase",
-                phase.charAt(0) + phase.substring(1).toLowerCase(Locale.ROOT),
-                "reason",
-                status.reason(),
-                "replicas",
-                replicas);
-    }
-
-    private static String name(Consistency consistency) {
-        return switch (consistency) {
-            case CONSISTENCY_STRONG -> "strong";
-            case CONSISTENCY_EVENTUAL -> "eventual";
-            default -> "quorum";
-        };
-    }
-
-    private static String name(VersioningState versioning) {
-        return switch (versioning) {
-            case VERSIONING_STATE_ENABLED -> "enabled";
-            case VERSIONING_STATE_SUSPENDED -> "suspended";
-            default -> "disabled";
-        };
-    }
-
-    private static Map<String, Object> ordered(Object... keysAndValues) {
-        Map<String, Object> map = new LinkedHashMap<>();
-        for (int i = 0; i < keysAndValues.length; i += 2) {
-            map.put((String) keysAndValues[i], keysAndValues[i + 1]);
-        }
-        return map;
     }
 }

@@ -35,7 +35,8 @@ public final class ConsoleMount {
 
     /** Serves the console on a port that has these routes of the JSON APIs. */
     public void register(JavalinConfig javalin, RequestPipeline pipeline, List<Route> served) {
-        Handler handler = context -> pipeline.handle(context, "/console", exchange -> find().handle(exchange, served));
+        Handler handler = context -> pipeline.handle(
+                context, "/console", RequestPipeline.Traffic.UNCOUNTED, exchange -> find().handle(exchange, served));
         javalin.routes.get("/console", handler);
         METHODS.forEach(method -> javalin.routes.addHttpHandler(method, "/console/*", handler));
     }

@@ -1,25 +1,26 @@
 package io.moorage.api.errors;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.javalin.http.Context;
 import io.moorage.client.BodyLengthException;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.sdk.model.ProblemDocument;
+import io.moorage.sdk.model.Wire;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.LinkedHashMap;
 import java.util.Locale;
-import java.util.Map;
 
 /** An error response of the JSON APIs: a problem document (RFC 9457). */
 public final class Problem extends HttpError {
     private static final long serialVersionUID = 1L;
-    private static final ObjectMapper JSON = new ObjectMapper();
+
     private static final String TYPE_BASE = "https://moorage.io/problems/";
 
     private final String code;
-    private final transient Map<String, Object> members = new LinkedHashMap<>();
+    private Long currentVersion;
+    private Long horizon;
+    private Boolean mayHaveTakenEffect;
 
     /** @param code kebab-case, the end of the problem's type */
     public Problem(int status, String code, String detail) {
@@ -51,13 +52,13 @@ public final class Problem extends HttpError {
         }
         Problem problem = new Problem(status(e.code()), known(code), detail);
         if (e.code() == ErrorCode.ERROR_CODE_PRECONDITION_FAILED) {
-            problem.with("currentVersion", Long.toString(e.currentVersion()));
+            problem.currentVersion = e.currentVersion();
         }
         if (e.code() == ErrorCode.ERROR_CODE_COMPACTED && e.currentVersion() > 0) {
-            problem.with("horizon", Long.toString(e.currentVersion()));
+            problem.horizon = e.currentVersion();
         }
         if (e.mayHaveTakenEffect()) {
-            problem.with("mayHaveTakenEffect", true);
+            problem.mayHaveTakenEffect = true;
         }
         return problem;
     }
@@ -86,8 +87,13 @@ public final class Problem extends HttpError {
         };
     }
 
-    public Problem with(String member, Object value) {
-        members.put(member, value);
+    public Problem withCurrentVersion(long version) {
+        currentVersion = version;
+        return this;
+    }
+
+    public Problem withPossibleEffect() {
+        mayHaveTakenEffect = true;
         return this;
     }
 
@@ -102,24 +108,24 @@ public final class Problem extends HttpError {
         writeHead(context);
         context.contentType("application/problem+json");
         try {
-            context.result(JSON.writeValueAsBytes(body(context.req().getRequestURI(), requestId)));
+            context.result(Wire.JSON.writeValueAsBytes(body(context.req().getRequestURI(), requestId)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** The JSON document. */
-    public Map<String, Object> body(String instance, String requestId) {
-        Map<String, Object> body = new LinkedHashMap<>();
-        body.put("type", TYPE_BASE + code);
-        body.put(
-                "title",
-                Character.toUpperCase(code.charAt(0)) + code.substring(1).replace('-', ' '));
-        body.put("status", status());
-        body.put("detail", getMessage());
-        body.put("instance", instance);
-        body.put("requestId", requestId);
-        body.putAll(members);
-        return body;
+    public ProblemDocument body(String instance, String requestId) {
+        String title = Character.toUpperCase(code.charAt(0)) + code.substring(1).replace('-', ' ');
+        return new ProblemDocument(
+                TYPE_BASE + code,
+                title,
+                status(),
+                getMessage(),
+                instance,
+                requestId,
+                currentVersion,
+                horizon,
+                mayHaveTakenEffect);
     }
 }

@@ -13,10 +13,11 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.kv.Kv.ChangeQuery;
 import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.client.kv.Position;
+import io.moorage.sdk.model.ChangeEvent;
+import io.moorage.sdk.model.CursorInfo;
+import io.moorage.sdk.model.Items;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -35,15 +36,6 @@ public final class CursorsApi {
      */
     record Cursor(String position, String prefix) {}
 
-    /** @param since oldest, now (default), or a position */
-    record NewCursor(String since, String prefix) {}
-
-    /**
-     * @param position "next" of the page that was processed
-     * @param from position that the reader got the page from; null = any
-     */
-    record Move(String position, String from) {}
-
     private final AuthorizedVolumes volumes;
     private final Watchers watchers;
     private final SystemRecords<Cursor> records;
@@ -59,21 +51,18 @@ public final class CursorsApi {
         String prefix = SystemRecords.prefixOf(volume);
         exchange.json(
                 200,
-                Map.of(
-                        "items",
-                        records.all(prefix).entrySet().stream()
-                                .filter(cursor -> exchange.authorizer()
-                                        .allows(
-                                                Permission.READ,
-                                                Scope.below(
-                                                        volume.name(),
-                                                        cursor.getValue().prefix())))
-                                .map(cursor -> json(cursor.getKey().substring(prefix.length()), cursor.getValue()))
-                                .toList()));
+                new Items<>(records.all(prefix).entrySet().stream()
+                        .filter(cursor -> exchange.authorizer()
+                                .allows(
+                                        Permission.READ,
+                                        Scope.below(
+                                                volume.name(), cursor.getValue().prefix())))
+                        .map(cursor -> json(cursor.getKey().substring(prefix.length()), cursor.getValue()))
+                        .toList()));
     }
 
     public void put(HttpExchange exchange) throws IOException {
-        NewCursor body = exchange.body(NewCursor.class);
+        CursorInfo.Request body = exchange.body(CursorInfo.Request.class);
         String prefix = body.prefix() == null ? "" : body.prefix();
         VolumeRef volume = volumes.find(exchange, exchange.pathParam("volume"), prefix);
         Optional<Position> position = ChangeJson.since(
@@ -101,16 +90,16 @@ public final class CursorsApi {
                         exchange.queryNumber("limit", 100, 1, 1000),
                         exchange.flag("keysOnly")),
                 exchange.waitTime().orElse(Duration.ZERO));
-        Map<String, Object> json = ChangeJson.page(set);
-        json.put("position", cursor.position());
-        exchange.json(200, json);
+        ChangeEvent.Page page = ChangeJson.page(set);
+        exchange.json(
+                200, new CursorInfo.Page(page.items(), page.next(), page.more(), page.horizon(), cursor.position()));
     }
 
     /** Moves the cursor by compare-and-swap: of two readers that processed the same page, the slower one gets 409. */
     public void move(HttpExchange exchange) throws IOException {
         String record = recordName(exchange);
         Versioned<Cursor> found = find(exchange);
-        Move move = exchange.body(Move.class);
+        CursorInfo.Move move = exchange.body(CursorInfo.Move.class);
         if (move.position() == null) {
             throw Problem.invalid("'position' is missing: the 'next' of the page that was processed");
         }
@@ -164,11 +153,7 @@ public final class CursorsApi {
         return name;
     }
 
-    private static Map<String, Object> json(String name, Cursor cursor) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("name", name);
-        json.put("position", cursor.position());
-        json.put("prefix", cursor.prefix());
-        return json;
+    private static CursorInfo json(String name, Cursor cursor) {
+        return new CursorInfo(name, cursor.position(), cursor.prefix());
     }
 }

@@ -6,11 +6,12 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.api.volumes.VolumeAccess;
+import io.moorage.sdk.model.Items;
+import io.moorage.sdk.model.WebhookInfo;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 
 /** The receivers of S3's notifications, at /storage/notification-targets. */
@@ -30,19 +31,18 @@ public final class NotificationTargetsApi {
     public void list(HttpExchange exchange) throws IOException {
         exchange.json(
                 200,
-                Map.of(
-                        "items",
-                        targets.all("").entrySet().stream()
-                                .map(target -> json(target.getKey(), target.getValue()))
-                                .toList()));
+                new Items<>(targets.all("").entrySet().stream()
+                        .map(target -> json(target.getKey(), target.getValue()))
+                        .toList()));
     }
 
     /** Creates or replaces a target. Pending notifications go to the new URL. */
     public void put(HttpExchange exchange) throws IOException {
         String name = CursorsApi.name(exchange);
-        NotificationTarget target = exchange.body(NotificationTarget.class);
-        WebhooksApi.checkSecret(target.secret());
-        WebhooksApi.checkUrl(target.url(), addresses);
+        WebhookInfo.NewReceiver body = exchange.body(WebhookInfo.NewReceiver.class);
+        String secret = Objects.requireNonNullElse(body.secret(), "");
+        WebhooksApi.checkSecret(secret);
+        NotificationTarget target = new NotificationTarget(WebhooksApi.checkUrl(body.url(), addresses), secret);
         long version = targets.get(name).map(Versioned::version).orElse(0L);
         if (version == 0 && targets.names("").size() >= MAX_TARGETS) {
             throw new Problem(
@@ -65,7 +65,7 @@ public final class NotificationTargetsApi {
         exchange.context().status(204);
     }
 
-    private static Map<String, String> json(String name, NotificationTarget target) {
-        return new TreeMap<>(Map.of("name", name, "url", target.url(), "arn", NotificationRule.ARN_PREFIX + name));
+    private static WebhookInfo.Receiver json(String name, NotificationTarget target) {
+        return new WebhookInfo.Receiver(name, target.url(), NotificationRule.ARN_PREFIX + name);
     }
 }

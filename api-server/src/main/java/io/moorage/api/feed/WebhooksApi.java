@@ -13,26 +13,20 @@ import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.kv.Position;
 import io.moorage.protocol.KeyPrefixes;
+import io.moorage.sdk.model.Items;
+import io.moorage.sdk.model.WebhookInfo;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** Webhooks at /changes/{volume}/webhooks: creating, showing and deleting them. {@link WebhookDelivery} delivers. */
 public final class WebhooksApi {
     private static final int MIN_SECRET = 16;
     private static final int MAX_PER_VOLUME = 32;
-
-    /**
-     * @param since oldest, now (default), or a position
-     * @param format changes (default) or s3
-     */
-    record NewWebhook(String url, String secret, String prefix, String format, String since) {}
 
     private final AuthorizedVolumes volumes;
     private final SystemRecords<Webhook> webhooks;
@@ -48,7 +42,7 @@ public final class WebhooksApi {
     }
 
     public void put(HttpExchange exchange) throws IOException {
-        NewWebhook body = exchange.body(NewWebhook.class);
+        WebhookInfo.Request body = exchange.body(WebhookInfo.Request.class);
         String keys = body.prefix() == null ? "" : body.prefix();
         VolumeRef volume = volumes.find(exchange, exchange.pathParam("volume"), keys);
         String format = body.format() == null ? Webhook.CHANGES : body.format();
@@ -86,15 +80,13 @@ public final class WebhooksApi {
         String prefix = SystemRecords.prefixOf(volume(exchange));
         exchange.json(
                 200,
-                Map.of(
-                        "items",
-                        webhooks.all(prefix).entrySet().stream()
-                                .filter(webhook -> mayRead(exchange, webhook.getValue()))
-                                .map(webhook -> json(
-                                        webhook.getKey().substring(prefix.length()),
-                                        webhook.getValue(),
-                                        progress(webhook.getKey())))
-                                .toList()));
+                new Items<>(webhooks.all(prefix).entrySet().stream()
+                        .filter(webhook -> mayRead(exchange, webhook.getValue()))
+                        .map(webhook -> json(
+                                webhook.getKey().substring(prefix.length()),
+                                webhook.getValue(),
+                                progress(webhook.getKey())))
+                        .toList()));
     }
 
     public void get(HttpExchange exchange) throws IOException {
@@ -182,19 +174,18 @@ public final class WebhooksApi {
         return volumes.findVisible(exchange, exchange.pathParam("volume"));
     }
 
-    private static Map<String, Object> json(String name, Webhook webhook, Webhook.Progress progress) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("name", name);
-        json.put("url", webhook.url());
-        json.put("prefix", webhook.prefix());
-        json.put("format", webhook.format());
-        json.put("owners", webhook.owners());
-        json.put("position", progress.position() == null ? webhook.start() : progress.position());
-        json.put("delivered", progress.delivered());
-        json.put("failures", progress.failures());
-        json.put("lastError", progress.lastError());
-        json.put("lastDeliveredAt", progress.lastDeliveredAt());
-        json.put("missedUpTo", progress.missedUpTo() == null ? null : Long.toString(progress.missedUpTo()));
-        return json;
+    private static WebhookInfo json(String name, Webhook webhook, Webhook.Progress progress) {
+        return new WebhookInfo(
+                name,
+                webhook.url(),
+                webhook.prefix(),
+                webhook.format(),
+                webhook.owners(),
+                progress.position() == null ? webhook.start() : progress.position(),
+                progress.delivered(),
+                progress.failures(),
+                progress.lastError(),
+                progress.lastDeliveredAt(),
+                progress.missedUpTo());
     }
 }

@@ -14,6 +14,7 @@ import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.sdk.model.FileBatch;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.time.Instant;
@@ -42,7 +43,7 @@ record BatchFile(
         @Nullable String content,
         @Nullable String contentType,
         @Nullable String sha256,
-        @Nullable Map<String, @Nullable String> metadata,
+        @Nullable Map<String, String> metadata,
         @Nullable PosixBody posix) {
 
     static final int MAX_FILES = 256;
@@ -60,12 +61,10 @@ record BatchFile(
 
     private static final Pattern HEADER_VALUE = Pattern.compile("[ -~]*");
 
-    private record Batch(@Nullable List<@Nullable BatchFile> files) {}
-
     /** @throws Problem 400 or 413 unless the body is a batch in which each file has a key of its own */
     static List<BatchFile> parseAll(byte[] body) throws IOException {
         checkTokens(body);
-        List<@Nullable BatchFile> given = HttpExchange.parse(body, Batch.class).files();
+        List<FileBatch.Item> given = HttpExchange.parse(body, FileBatch.class).files();
         if (given == null) {
             return List.of();
         }
@@ -74,16 +73,22 @@ record BatchFile(
         }
         List<BatchFile> files = new ArrayList<>();
         Set<String> keys = new HashSet<>();
-        for (BatchFile file : given) {
+        for (FileBatch.Item file : given) {
             String field = "files[" + files.size() + "]";
-            if (file == null || file.key == null || file.key.isEmpty() || !isUnicode(file.key)) {
+            if (file == null || file.key() == null || file.key().isEmpty() || !isUnicode(file.key())) {
                 throw Problem.invalid(field + " needs a key, which is its path in the volume, in valid Unicode");
             }
-            if (!keys.add(file.key)) {
-                throw Problem.invalid(field + " has the key '" + file.key
+            if (!keys.add(file.key())) {
+                throw Problem.invalid(field + " has the key '" + file.key()
                         + "' of an earlier file; a batch has no order, so send only one of them");
             }
-            files.add(file);
+            files.add(new BatchFile(
+                    file.key(),
+                    file.content(),
+                    file.contentType(),
+                    file.sha256(),
+                    file.metadata(),
+                    file.posix() == null ? null : PosixBody.of(file.posix())));
         }
         return files;
     }

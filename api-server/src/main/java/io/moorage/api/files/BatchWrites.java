@@ -13,6 +13,7 @@ import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Reasons;
+import io.moorage.sdk.model.FileBatch;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -57,7 +58,7 @@ public final class BatchWrites {
             refuseConditions(exchange);
             Batch batch = new Batch(exchange, BatchFile.parseAll(body));
             batch.store();
-            exchange.json(200, Map.of("results", batch.results()));
+            exchange.json(200, new FileBatch.Results(batch.results()));
         });
     }
 
@@ -207,24 +208,18 @@ public final class BatchWrites {
             Problem problem = Problem.of(failure);
             if (problem.status() == 503) {
                 // Other files of the batch may have been stored.
-                throw problem.with("mayHaveTakenEffect", true).header("Retry-After", "1");
+                throw problem.withPossibleEffect().header("Retry-After", "1");
             }
             Objects.requireNonNull(items.get(key)).refuse(problem);
         }
 
-        List<Map<String, Object>> results() {
-            List<Map<String, Object>> results = new ArrayList<>();
-            for (Item item : items.values()) {
-                Map<String, Object> result = new LinkedHashMap<>();
-                result.put("key", item.file.key());
-                Problem problem = item.problem;
-                result.putAll(
-                        problem == null
-                                ? Map.of("status", 200)
-                                : problem.body(item.request.path(), exchange.requestId()));
-                results.add(result);
-            }
-            return results;
+        List<FileBatch.Result> results() {
+            return items.values().stream()
+                    .map(item -> item.problem == null
+                            ? FileBatch.Result.stored(item.file.key())
+                            : FileBatch.Result.refused(
+                                    item.file.key(), item.problem.body(item.request.path(), exchange.requestId())))
+                    .toList();
         }
     }
 }

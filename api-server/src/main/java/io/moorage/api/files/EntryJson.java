@@ -1,5 +1,6 @@
 package io.moorage.api.files;
 
+import com.google.protobuf.ByteString;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
@@ -7,6 +8,7 @@ import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ExtendedAttribute;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.PosixFields;
+import io.moorage.sdk.model.FileInfo;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -17,64 +19,63 @@ import java.util.Map;
 final class EntryJson {
     private EntryJson() {}
 
-    static Map<String, Object> of(Entry entry) {
-        Map<String, Object> json = new LinkedHashMap<>();
+    static FileInfo of(Entry entry) {
+        return of(entry, null);
+    }
+
+    /** @param content null unless a listing includes it */
+    static FileInfo of(Entry entry, ByteString content) {
         boolean directory = entry.getKind() == EntryKind.ENTRY_KIND_DIRECTORY;
-        json.put("key", entry.getKey());
-        json.put("kind", directory ? "directory" : "file");
-        json.put("size", entry.getSize());
-        json.put("version", Long.toString(entry.getVersion()));
-        json.put("etag", etag(entry));
-        if (!directory) {
-            json.put("contentType", contentType(entry));
-        }
         // Directories that exist only because a key is below them have no version.
-        if (entry.getVersion() != 0) {
-            json.put("createdAt", Instant.ofEpochMilli(entry.getCreatedAtMs()).toString());
-            json.put("modifiedAt", Instant.ofEpochMilli(entry.getModifiedAtMs()).toString());
-        }
+        boolean isStored = entry.getVersion() != 0;
         Map<String, String> metadata = new LinkedHashMap<>();
         for (MetadataItem item : entry.getMetadataList()) {
             metadata.put(item.getName(), item.getValue());
         }
-        json.put("metadata", metadata);
+
         Map<String, String> digests = new LinkedHashMap<>();
         for (Digest digest : entry.getDigestsList()) {
             digests.put(
                     digest.getAlgorithm(),
                     Base64.getEncoder().encodeToString(digest.getValue().toByteArray()));
         }
-        json.put("digests", digests);
-        if (entry.hasPosix()) {
-            json.put("posix", of(entry.getPosix()));
-        }
-        return json;
+        return new FileInfo(
+                entry.getKey(),
+                directory ? "directory" : "file",
+                entry.getSize(),
+                entry.getVersion(),
+                etag(entry),
+                directory ? null : contentType(entry),
+                isStored ? Instant.ofEpochMilli(entry.getCreatedAtMs()) : null,
+                isStored ? Instant.ofEpochMilli(entry.getModifiedAtMs()) : null,
+                metadata,
+                digests,
+                entry.hasPosix() ? of(entry.getPosix()) : null,
+                content == null ? null : Base64.getEncoder().encodeToString(content.toByteArray()));
     }
 
-    private static Map<String, Object> of(PosixFields fields) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put(
-                "type",
-                switch (FileModes.type(fields)) {
-                    case FileModes.DIRECTORY -> "directory";
-                    case FileModes.LINK -> "symlink";
-                    case FileModes.FIFO -> "fifo";
-                    case FileModes.SOCKET -> "socket";
-                    default -> "file";
-                });
-        json.put("mode", String.format(Locale.ROOT, "0%03o", fields.getMode() & FileModes.PERMISSION_BITS));
-        json.put("modeInherited", fields.getInheritedMode());
-        json.put("uid", Integer.toUnsignedLong(fields.getUid()));
-        json.put("gid", Integer.toUnsignedLong(fields.getGid()));
-        json.put("mtime", FileModes.instant(fields.getModified()).toString());
+    private static FileInfo.Posix of(PosixFields fields) {
+        String type = switch (FileModes.type(fields)) {
+            case FileModes.DIRECTORY -> "directory";
+            case FileModes.LINK -> "symlink";
+            case FileModes.FIFO -> "fifo";
+            case FileModes.SOCKET -> "socket";
+            default -> "file";
+        };
         Map<String, String> attributes = new LinkedHashMap<>();
         for (ExtendedAttribute each : fields.getAttributesList()) {
             attributes.put(
                     each.getName(),
                     Base64.getEncoder().encodeToString(each.getValue().toByteArray()));
         }
-        json.put("attributes", attributes);
-        return json;
+        return new FileInfo.Posix(
+                type,
+                String.format(Locale.ROOT, "0%03o", fields.getMode() & FileModes.PERMISSION_BITS),
+                fields.getInheritedMode(),
+                Integer.toUnsignedLong(fields.getUid()),
+                Integer.toUnsignedLong(fields.getGid()),
+                FileModes.instant(fields.getModified()),
+                attributes);
     }
 
     /** A strong entity tag (RFC 9110 §8.8.3): a version has one content. */

@@ -1,6 +1,5 @@
 package io.moorage.api.files;
 
-import com.google.protobuf.ByteString;
 import io.javalin.http.Context;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.api.errors.Problem;
@@ -19,6 +18,8 @@ import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.sdk.model.CheckReport;
+import io.moorage.sdk.model.FileListing;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URLEncoder;
@@ -26,7 +27,6 @@ import java.nio.charset.StandardCharsets;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -116,7 +116,7 @@ public final class FileReads {
             }
             case FAILED ->
                 throw new Problem(412, "precondition-failed", "the entry has version " + entry.getVersion())
-                        .with("currentVersion", Long.toString(entry.getVersion()));
+                        .withCurrentVersion(entry.getVersion());
         };
     }
 
@@ -187,72 +187,60 @@ public final class FileReads {
                         new StateSelector(volumes, exchange, path.volume()).list(prefix, delimiter, startAfter, limit),
                         Map.of());
         ListResponse page = listed.listing();
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("prefix", prefix);
-        json.put("delimiter", delimiter);
-        json.put(
-                "items",
-                page.getEntriesList().stream()
-                        .map(entry -> item(entry, listed.contents()))
-                        .toList());
-        json.put("commonPrefixes", page.getCommonPrefixesList());
-        json.put("truncated", page.getTruncated());
-        json.put("next", page.getNextStartAfter());
-        exchange.json(200, json);
-    }
-
-    private static Map<String, Object> item(Entry entry, Map<String, ByteString> contents) {
-        Map<String, Object> json = EntryJson.of(entry);
-        ByteString content = contents.get(entry.getKey());
-        if (content != null) {
-            json.put("content", content.toByteArray());
-        }
-        return json;
+        exchange.json(
+                200,
+                new FileListing(
+                        prefix,
+                        delimiter,
+                        page.getEntriesList().stream()
+                                .map(entry ->
+                                        EntryJson.of(entry, listed.contents().get(entry.getKey())))
+                                .toList(),
+                        page.getCommonPrefixesList(),
+                        page.getTruncated(),
+                        page.getNextStartAfter()));
     }
 
     /** Lists files of which no replica has all bytes. */
     public void unreadable(HttpExchange exchange) throws IOException {
         UnreadableEntries page =
                 volumes.store(exchange, exchange.pathParam("volume")).unreadable(exchange.query("startAfter"));
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("items", page.entries().stream().map(FileReads::unreadable).toList());
-        json.put("truncated", !page.next().isEmpty());
-        json.put("next", page.next());
-        json.put("silent", page.silent());
-        exchange.json(200, json);
+        exchange.json(
+                200,
+                new CheckReport.Unreadable(
+                        page.entries().stream().map(FileReads::unreadable).toList(),
+                        !page.next().isEmpty(),
+                        page.next(),
+                        page.silent()));
     }
 
     /** Checks the volume's entries, reference counts and extents against each other; repairs differences with ?repair=true. */
     public void check(HttpExchange exchange) throws IOException {
         VolumeCheck check = volumes.check(exchange, exchange.pathParam("volume"), exchange.flag("repair"));
         CheckReferencesResponse references = check.references();
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("entries", references.getEntries());
-        json.put("noncurrentVersions", references.getVersions());
-        json.put("snapshotRecords", references.getHistory());
-        json.put("extents", references.getExtents());
-        json.put("extentsInOtherGroups", check.extents().extents());
-        json.put("lostExtents", check.extents().lost());
-        json.put("leftOverExtents", check.extents().leftOver());
-        json.put("coldExtents", check.coldExtents());
-        json.put("unreadableKeys", check.unreadableKeys());
-        json.put("misfits", references.getMisfits());
-        json.put("misfitKeys", references.getMisfitKeysList());
-        json.put(
-                "faults",
-                Stream.concat(references.getFaultsList().stream(), check.coldFaults().stream())
-                        .toList());
-        exchange.json(200, json);
+        exchange.json(
+                200,
+                new CheckReport(
+                        references.getEntries(),
+                        references.getVersions(),
+                        references.getHistory(),
+                        references.getExtents(),
+                        check.extents().extents(),
+                        check.extents().lost(),
+                        check.extents().leftOver(),
+                        check.coldExtents(),
+                        check.unreadableKeys(),
+                        references.getMisfits(),
+                        references.getMisfitKeysList(),
+                        Stream.concat(references.getFaultsList().stream(), check.coldFaults().stream())
+                                .toList()));
     }
 
-    private static Map<String, Object> unreadable(Entry entry) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("key", entry.getKey());
-        json.put("size", entry.getSize());
-        json.put("version", Long.toString(entry.getVersion()));
-        json.put(
-                "lostBytes",
+    private static CheckReport.DamagedFile unreadable(Entry entry) {
+        return new CheckReport.DamagedFile(
+                entry.getKey(),
+                entry.getSize(),
+                entry.getVersion(),
                 entry.getExtentsList().stream().mapToLong(Extent::getLength).sum());
-        return json;
     }
 }

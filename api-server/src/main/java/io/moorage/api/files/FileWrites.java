@@ -10,6 +10,8 @@ import io.moorage.api.history.StateSelector.SelectedKey;
 import io.moorage.api.http.EntryPath;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.volumes.AuthorizedVolumes;
+import io.moorage.client.CallOptions;
+import io.moorage.client.FileOperations;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
@@ -23,6 +25,7 @@ import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.StandbyRequest;
 import io.moorage.protocol.v1.TreeChange;
+import io.moorage.sdk.model.FileListing;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLDecoder;
@@ -32,7 +35,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.function.Predicate;
 
 /** PUT, POST and DELETE of files and directories. A path that ends with "/" is a directory. */
@@ -55,7 +57,7 @@ public final class FileWrites {
     public void put(HttpExchange exchange) throws IOException {
         Context context = exchange.context();
         EntryPath path = EntryPath.ofFile(exchange);
-        VolumeStore store = volumes.store(exchange, path.volume());
+        FileOperations store = volumes.store(exchange, path.volume());
         Precondition condition = EntityConditions.ofWrite(context);
         if (path.key().isEmpty()) {
             throw Problem.invalid("the path names no file; put its key after /files/");
@@ -69,7 +71,7 @@ public final class FileWrites {
             PutOptions options = new PutOptions(path.key(), "", metadata(context), condition, List::of);
             DirectoryOptions directory = asDirectory(withOwnership(exchange, path, options));
             VolumeStore allowed = volumes.storeForWriting(exchange, path.volume(), path.key());
-            answer(exchange, path, allowed.versions().putDirectory(directory, exchange.callOptions()));
+            answer(exchange, path, allowed.versions().putDirectory(directory, once(exchange)));
             return;
         }
         Digests digests = Digests.ofUpload(context);
@@ -86,7 +88,7 @@ public final class FileWrites {
                         options,
                         digests.compute(exchange.bodyStream()),
                         context.req().getContentLengthLong(),
-                        exchange.callOptions()));
+                        once(exchange)));
     }
 
     private PutOptions withOwnership(HttpExchange exchange, EntryPath path, PutOptions options) throws IOException {
@@ -110,7 +112,7 @@ public final class FileWrites {
 
     public void post(HttpExchange exchange) throws IOException {
         EntryPath path = EntryPath.ofFile(exchange);
-        VolumeStore store = volumes.store(exchange, path.volume());
+        FileOperations store = volumes.store(exchange, path.volume());
         String operation = exchange.query("op");
         switch (operation) {
             case "append" -> append(exchange, path, store);
@@ -119,7 +121,7 @@ public final class FileWrites {
         }
     }
 
-    private void append(HttpExchange exchange, EntryPath path, VolumeStore store) throws IOException {
+    private void append(HttpExchange exchange, EntryPath path, FileOperations store) throws IOException {
         checkName("the path", path.key());
         Context context = exchange.context();
         Precondition.Builder condition = EntityConditions.ofWrite(context).toBuilder();
@@ -139,7 +141,7 @@ public final class FileWrites {
                             condition.build(),
                             exchange.bodyStream(),
                             context.req().getContentLengthLong(),
-                            exchange.callOptions()));
+                            once(exchange)));
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_PRECONDITION_FAILED) {
                 // Finds out which condition failed only now, to save successful appends a call.
@@ -149,7 +151,8 @@ public final class FileWrites {
         }
     }
 
-    private void moveOrCopy(HttpExchange exchange, EntryPath path, VolumeStore store, boolean move) throws IOException {
+    private void moveOrCopy(HttpExchange exchange, EntryPath path, FileOperations store, boolean move)
+            throws IOException {
         String to = exchange.query("to");
         if (to.isEmpty()) {
             throw Problem.invalid(
@@ -157,33 +160,46 @@ public final class FileWrites {
         }
         checkName("to", to);
         Precondition source = EntityConditions.ofWrite(exchange.context());
-        Precondition target = exchange.flag("overwrite")
-                ? Precondition.getDefaultInstance()
-                : Precondition.newBuilder().setMustNotExist(true).build();
+        Precondition target = conditionOfTarget(exchange);
         TreeChange change;
         if (move) {
             checkNotInSnapshot(exchange, path);
-            change = store.rename(path.key(), to, source, target, exchange.callOptions());
+            change = store.rename(path.key(), to, source, target, once(exchange));
         } else {
             SelectedKey from = new StateSelector(volumes, exchange, path.volume()).select(path.key());
-            change = store.copy(from.key(), to, source, target, "", null, from.call());
+            change = store.copy(from.key(), to, source, target, "", null, exchange.once(from.call()));
         }
-        exchange.json(200, Map.of("entries", change.getEntries()));
+        exchange.json(200, new FileListing.Transferred(change.getEntries()));
+    }
+
+    private static Precondition conditionOfTarget(HttpExchange exchange) {
+        String version = exchange.context().queryParam("toVersion");
+        return version == null
+                ? Precondition.newBuilder()
+                        .setMustNotExist(!exchange.flag("overwrite"))
+                        .build()
+                : Precondition.newBuilder()
+                        .addVersionAnyOf(HttpExchange.number("toVersion", version, 1, Long.MAX_VALUE))
+                        .build();
+    }
+
+    private static CallOptions once(HttpExchange exchange) {
+        return exchange.once(exchange.callOptions());
     }
 
     public void delete(HttpExchange exchange) throws IOException {
         EntryPath path = EntryPath.ofFile(exchange);
-        VolumeStore store = volumes.store(exchange, path.volume());
+        FileOperations store = volumes.store(exchange, path.volume());
         Precondition condition = EntityConditions.ofWrite(exchange.context());
         checkNotInSnapshot(exchange, path);
         boolean directory = path.key().isEmpty() || path.key().endsWith("/");
         if (directory && exchange.flag("recursive")) {
             deleteTree(exchange, path, store);
         } else if (directory) {
-            store.removeDirectory(path.key(), condition, exchange.callOptions());
+            store.removeDirectory(path.key(), condition, once(exchange));
             exchange.context().status(204);
         } else {
-            EntryChange change = store.delete(path.key(), condition, exchange.callOptions());
+            EntryChange change = store.delete(path.key(), condition, once(exchange));
             if (!change.getReplaced() && !exchange.flag("ignoreMissing")) {
                 throw path.notFound();
             }
@@ -200,14 +216,14 @@ public final class FileWrites {
     }
 
     /** Deletes page by page, so it is not atomic. */
-    private static void deleteTree(HttpExchange exchange, EntryPath path, VolumeStore store) throws IOException {
+    private static void deleteTree(HttpExchange exchange, EntryPath path, FileOperations store) throws IOException {
         long deleted = 0;
         TreeChange page;
         do {
             page = store.deleteTree(path.key(), DELETE_PAGE, exchange.callOptions());
             deleted += page.getEntries();
         } while (page.getMore());
-        exchange.json(200, Map.of("deleted", deleted));
+        exchange.json(200, new FileListing.Deleted(deleted));
     }
 
     private static void answer(HttpExchange exchange, EntryPath path, EntryChange change) throws IOException {

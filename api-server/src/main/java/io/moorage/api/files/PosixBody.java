@@ -11,6 +11,7 @@ import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.ExtendedAttribute;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.PosixFields;
+import io.moorage.sdk.model.PosixOwner;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 record PosixBody(
-        @Nullable Long uid, @Nullable Long gid, @Nullable Map<String, @Nullable String> attributes) {
+        @Nullable Long uid, @Nullable Long gid, @Nullable Map<String, String> attributes) {
 
     static final String HEADER = "X-Moorage-Posix";
 
@@ -37,10 +38,15 @@ record PosixBody(
 
     private static final String USER_NAMESPACE = "user.";
 
+    static PosixBody of(PosixOwner owner) {
+        return new PosixBody(owner.uid(), owner.gid(), owner.attributes());
+    }
+
     /** Parses the value of {@link #HEADER}, which is percent-encoded JSON. */
     static PosixBody ofHeader(String value) throws IOException {
         try {
-            return HttpExchange.parse(PercentCoding.decode(value).getBytes(StandardCharsets.UTF_8), PosixBody.class);
+            return of(
+                    HttpExchange.parse(PercentCoding.decode(value).getBytes(StandardCharsets.UTF_8), PosixOwner.class));
         } catch (IllegalArgumentException | Problem e) {
             throw Problem.invalid(HEADER + " must be percent-encoded JSON, such as {\"uid\":1000,\"gid\":1000}: "
                     + String.valueOf(e.getMessage()).replace("the body", "it"));

@@ -7,31 +7,15 @@ import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.ExclusiveMounts;
 import io.moorage.protocol.v1.Exclusion;
 import io.moorage.protocol.v1.Lease;
+import io.moorage.sdk.model.ExclusiveMountInfo;
+import io.moorage.sdk.model.Items;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /** Lists the exclusive mounts of a volume and ends their leases, at /storage/volumes/{volume}/mounts. Thread-safe. */
 @NullMarked
 public final class ExclusiveMountsApi {
-
-    /**
-     * @param directory empty for the whole volume
-     * @param remainingMs until the lease runs out, unless the mount renews it
-     */
-    record MountJson(String lease, String directory, String holder, String since, long remainingMs) {
-
-        static MountJson of(Lease session) {
-            Exclusion exclusion = session.getExclusion();
-            return new MountJson(
-                    Long.toString(session.getId()),
-                    exclusion.getRoot(),
-                    exclusion.getHolderName(),
-                    Instant.ofEpochMilli(exclusion.getSinceMs()).toString(),
-                    session.getRemainingMs());
-        }
-    }
 
     private final AuthorizedVolumes volumes;
 
@@ -43,9 +27,9 @@ public final class ExclusiveMountsApi {
         exchange.authorizer().checkManages(exchange.pathParam("volume"));
         exchange.json(
                 200,
-                Map.of(
-                        "items",
-                        mounts(exchange).list().stream().map(MountJson::of).toList()));
+                new Items<>(mounts(exchange).list().stream()
+                        .map(ExclusiveMountsApi::json)
+                        .toList()));
     }
 
     public void end(HttpExchange exchange) {
@@ -61,5 +45,15 @@ public final class ExclusiveMountsApi {
                 .apply(volumes.findVisible(exchange, exchange.pathParam("volume")))
                 .mounts()
                 .exclusive();
+    }
+
+    private static ExclusiveMountInfo json(Lease session) {
+        Exclusion exclusion = session.getExclusion();
+        return new ExclusiveMountInfo(
+                session.getId(),
+                exclusion.getRoot(),
+                exclusion.getHolderName(),
+                Instant.ofEpochMilli(exclusion.getSinceMs()),
+                session.getRemainingMs());
     }
 }

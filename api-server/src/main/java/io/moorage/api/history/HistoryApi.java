@@ -1,5 +1,6 @@
 package io.moorage.api.history;
 
+import com.google.common.base.Strings;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
@@ -10,17 +11,14 @@ import io.moorage.protocol.v1.DifferencePage;
 import io.moorage.protocol.v1.DifferenceQuery;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.RestoreResult;
+import io.moorage.sdk.model.StateDifference;
+import io.moorage.sdk.model.StateRestore;
 import java.io.IOException;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
-import java.util.Map;
 
 /** Compares two states of a volume, and restores an earlier one. A state is written as the name of a snapshot or as a time. */
 public final class HistoryApi {
     private final AuthorizedVolumes volumes;
-
-    /** The fields are those of {@link VolumeHistory.RestoreOptions}; only {@code from} is required. */
-    record RestoreBody(String from, String path, String undoSnapshot, Boolean allowMissing) {}
 
     public HistoryApi(AuthorizedVolumes volumes) {
         this.volumes = volumes;
@@ -44,20 +42,19 @@ public final class HistoryApi {
                 .setLimit(exchange.queryNumber("limit", 1000, 1, 1000))
                 .build();
         DifferencePage page = volumes.history(exchange, volume).difference(query, exchange.callOptions());
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put(
-                "items",
-                page.getDifferencesList().stream().map(HistoryApi::json).toList());
-        json.put("truncated", !page.getNextStartAfter().isEmpty());
-        json.put("next", page.getNextStartAfter());
-        exchange.json(200, json);
+        exchange.json(
+                200,
+                new StateDifference(
+                        page.getDifferencesList().stream().map(HistoryApi::json).toList(),
+                        !page.getNextStartAfter().isEmpty(),
+                        page.getNextStartAfter()));
     }
 
     public void restore(HttpExchange exchange) throws IOException {
         String volume = exchange.pathParam("volume");
         // Even the restore of one file creates a snapshot of the whole volume.
         exchange.authorizer().check(Permission.MANAGE, Scope.below(volume, ""));
-        RestoreBody body = exchange.body(RestoreBody.class);
+        StateRestore body = exchange.body(StateRestore.class);
         String path = body.path() == null ? "" : body.path();
         check(exchange, volume, path, Permission.READ, Permission.WRITE, Permission.DELETE);
         VolumeHistory.RestoreOptions options = new VolumeHistory.RestoreOptions(
@@ -66,12 +63,13 @@ public final class HistoryApi {
                 body.undoSnapshot() == null ? "before-restore-" + SnapshotsApi.nameOfNow() : body.undoSnapshot(),
                 Boolean.TRUE.equals(body.allowMissing()));
         RestoreResult result = volumes.history(exchange, volume).restore(options, exchange.callOptions());
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("added", result.getAdded());
-        json.put("changed", result.getChanged());
-        json.put("removed", result.getRemoved());
-        json.put("undoSnapshot", result.getUndoSnapshot().isEmpty() ? null : result.getUndoSnapshot());
-        exchange.json(200, json);
+        exchange.json(
+                200,
+                new StateRestore.Result(
+                        result.getAdded(),
+                        result.getChanged(),
+                        result.getRemoved(),
+                        Strings.emptyToNull(result.getUndoSnapshot())));
     }
 
     private static void check(HttpExchange exchange, String volume, String path, Permission... permissions) {
@@ -84,23 +82,16 @@ public final class HistoryApi {
         }
     }
 
-    private static Map<String, Object> json(Difference difference) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("key", difference.getKey());
-        json.put("change", !difference.hasFrom() ? "added" : difference.hasTo() ? "changed" : "removed");
-        if (difference.hasFrom()) {
-            json.put("from", json(difference.getFrom()));
-        }
-        if (difference.hasTo()) {
-            json.put("to", json(difference.getTo()));
-        }
-        if (difference.getContentId() != 0) {
-            json.put("contentId", HexFormat.of().toHexDigits(difference.getContentId()));
-        }
-        return json;
+    private static StateDifference.Item json(Difference difference) {
+        return new StateDifference.Item(
+                difference.getKey(),
+                !difference.hasFrom() ? "added" : difference.hasTo() ? "changed" : "removed",
+                difference.hasFrom() ? json(difference.getFrom()) : null,
+                difference.hasTo() ? json(difference.getTo()) : null,
+                difference.getContentId() == 0 ? null : HexFormat.of().toHexDigits(difference.getContentId()));
     }
 
-    private static Map<String, Object> json(Entry entry) {
-        return Map.of("size", entry.getSize(), "version", Long.toString(entry.getVersion()));
+    private static StateDifference.Side json(Entry entry) {
+        return new StateDifference.Side(entry.getSize(), entry.getVersion());
     }
 }

@@ -3,6 +3,7 @@ package io.moorage.api.history;
 import com.google.protobuf.ByteString;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.CallOptions;
+import io.moorage.client.FileOperations;
 import io.moorage.client.VersionedStore.VersionListing;
 import io.moorage.client.VolumeHistory.NamedSnapshot;
 import io.moorage.client.VolumeStore;
@@ -75,7 +76,7 @@ public record SnapshotPath(String root, String key, CallOptions call) {
     }
 
     /** Lists the keys that begin with this path. {@code startAfter} and the keys of the result are whole paths. */
-    public ListResponse list(VolumeStore store, String delimiter, String startAfter, int limit) {
+    public ListResponse list(FileOperations store, String delimiter, String startAfter, int limit) {
         boolean startsWithin = startAfter.startsWith(root);
         if (!startsWithin && startAfter.compareTo(root) > 0) {
             return ListResponse.getDefaultInstance();

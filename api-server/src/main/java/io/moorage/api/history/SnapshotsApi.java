@@ -14,13 +14,14 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ExclusiveSpace;
 import io.moorage.protocol.v1.Pin;
+import io.moorage.sdk.model.Items;
+import io.moorage.sdk.model.SnapshotInfo;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -32,9 +33,6 @@ public final class SnapshotsApi {
 
     private final AuthorizedVolumes volumes;
 
-    /** @param name null: the present time */
-    record NewSnapshot(String name) {}
-
     public SnapshotsApi(AuthorizedVolumes volumes) {
         this.volumes = volumes;
     }
@@ -44,9 +42,7 @@ public final class SnapshotsApi {
         List<NamedSnapshot> snapshots = volumes.history(exchange, volume).snapshots(exchange.callOptions());
         exchange.json(
                 200,
-                Map.of(
-                        "items",
-                        snapshots.stream().map(each -> json(volume, each)).toList()));
+                new Items<>(snapshots.stream().map(each -> json(volume, each)).toList()));
     }
 
     public void show(HttpExchange exchange) throws IOException {
@@ -54,10 +50,7 @@ public final class SnapshotsApi {
         VolumeHistory history = volumes.history(exchange, volume);
         NamedSnapshot snapshot = history.requireSnapshot(exchange.pathParam("name"), exchange.callOptions());
         ExclusiveSpace space = history.exclusiveSpace(snapshot, exchange.callOptions());
-        Map<String, Object> json = json(volume, snapshot);
-        json.put("exclusiveBytes", space.getBytes());
-        json.put("exclusiveBytesComplete", space.getComplete());
-        exchange.json(200, json);
+        exchange.json(200, json(volume, snapshot, space.getBytes(), space.getComplete()));
     }
 
     public void create(HttpExchange exchange) throws IOException {
@@ -73,8 +66,8 @@ public final class SnapshotsApi {
     public void createOfAll(HttpExchange exchange) throws IOException {
         String name = requestedName(exchange);
         CallOptions call = exchange.callOptions();
-        List<Map<String, Object>> created = new ArrayList<>();
-        List<Map<String, String>> failed = new ArrayList<>();
+        List<SnapshotInfo> created = new ArrayList<>();
+        List<SnapshotInfo.Refusal> failed = new ArrayList<>();
         // A group that is down costs one deadline, not one for each of its volumes.
         Map<GroupId, String> unavailable = new HashMap<>();
         for (ManagedVolume each : volumes.volumes().plane().volumes()) {
@@ -91,10 +84,10 @@ public final class SnapshotsApi {
                 }
             }
             if (failure != null) {
-                failed.add(Map.of("volume", volume, "detail", failure));
+                failed.add(new SnapshotInfo.Refusal(volume, failure));
             }
         }
-        exchange.json(failed.isEmpty() ? 201 : 207, Map.of("name", name, "items", created, "failed", failed));
+        exchange.json(failed.isEmpty() ? 201 : 207, new SnapshotInfo.OfAll(name, created, failed));
     }
 
     public void delete(HttpExchange exchange) {
@@ -106,8 +99,9 @@ public final class SnapshotsApi {
     }
 
     private static String requestedName(HttpExchange exchange) throws IOException {
-        String name =
-                exchange.optionalBody(NewSnapshot.class).map(NewSnapshot::name).orElseGet(SnapshotsApi::nameOfNow);
+        String name = exchange.optionalBody(SnapshotInfo.Request.class)
+                .map(SnapshotInfo.Request::name)
+                .orElseGet(SnapshotsApi::nameOfNow);
         VolumeHistory.checkName(name);
         return name;
     }
@@ -117,16 +111,21 @@ public final class SnapshotsApi {
         return NAME.format(Instant.now());
     }
 
-    private static Map<String, Object> json(String volume, NamedSnapshot snapshot) {
+    private static SnapshotInfo json(String volume, NamedSnapshot snapshot) {
+        return json(volume, snapshot, null, null);
+    }
+
+    private static SnapshotInfo json(String volume, NamedSnapshot snapshot, Long exclusiveBytes, Boolean isComplete) {
         Pin pin = snapshot.pin();
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("name", snapshot.name());
-        json.put("volume", volume);
-        json.put("version", Long.toString(pin.getVersion()));
-        json.put("createdAt", Instant.ofEpochMilli(pin.getCreatedAtMs()).toString());
-        json.put("entries", pin.getEntries());
-        json.put("bytes", pin.getLogicalBytes());
-        json.put("hasResource", snapshot.hasResource());
-        return json;
+        return new SnapshotInfo(
+                snapshot.name(),
+                volume,
+                pin.getVersion(),
+                Instant.ofEpochMilli(pin.getCreatedAtMs()),
+                pin.getEntries(),
+                pin.getLogicalBytes(),
+                snapshot.hasResource(),
+                exclusiveBytes,
+                isComplete);
     }
 }

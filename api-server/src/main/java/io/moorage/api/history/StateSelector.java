@@ -7,8 +7,8 @@ import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.CallOptions;
+import io.moorage.client.FileOperations;
 import io.moorage.client.VolumeHistory;
-import io.moorage.client.VolumeStore;
 import io.moorage.protocol.PointInTime;
 import io.moorage.protocol.v1.ListResponse;
 import java.time.Duration;
@@ -63,7 +63,7 @@ public record StateSelector(AuthorizedVolumes volumes, HttpExchange exchange, St
 
     /** Lists a page of the selected state, after checking the rights for the prefix. */
     public ListResponse list(String prefix, String delimiter, String startAfter, int limit) {
-        VolumeStore store = volumes.store(exchange, volume);
+        FileOperations store = volumes.store(exchange, volume);
         Optional<SnapshotPath> path = snapshotPath(prefix);
         if (path.isPresent()) {
             return path.get().list(store, delimiter, startAfter, limit);

@@ -7,25 +7,20 @@ import io.moorage.api.limits.RequestAllowance;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.CallOptions;
 import io.moorage.protocol.DurationText;
-import io.moorage.protocol.Hashes;
 import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.config.WholeNumbers;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.sdk.model.Wire;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
-import java.util.regex.Pattern;
 
 /**
  * One HTTP request and its response: who sent it, its body within the limits of the server, and the parameters that several
@@ -45,8 +40,6 @@ public final class HttpExchange {
     private static final int FREE_ANSWER_BYTES = 1024;
 
     private static final int MAX_JSON_BYTES = 64 * 1024;
-    private static final String IDEMPOTENCY_KEY = "Idempotency-Key";
-    private static final Pattern VALID_KEY = Pattern.compile("[!-~]{1,255}");
 
     private final Context context;
     private final String requestId;
@@ -331,26 +324,12 @@ public final class HttpExchange {
      * effect once, however often and to whichever API servers the client sends the request. Another body is another request.
      */
     public CallOptions commandOptions(byte[] body) {
-        String key = context.header(IDEMPOTENCY_KEY);
-        if (key == null) {
-            return callOptions();
-        }
-        if (!VALID_KEY.matcher(key).matches()) {
-            throw Problem.invalid(IDEMPOTENCY_KEY + " must have 1 to 255 visible ASCII characters");
-        }
-        String query = context.req().getQueryString();
-        String head = String.join(
-                "\n",
-                authorizer.principal().name(),
-                key,
-                context.req().getMethod(),
-                context.req().getRequestURI(),
-                query == null ? "" : query,
-                "");
-        MessageDigest digest = Hashes.newSha256();
-        digest.update(head.getBytes(StandardCharsets.UTF_8));
-        ByteBuffer id = ByteBuffer.wrap(digest.digest(body));
-        return callOptions().withIdempotencyKey(Optional.of(new UUID(id.getLong(), id.getLong())));
+        return new RepeatedRequests(this).byKeyOrSession(callOptions(), body);
+    }
+
+    /** Makes the single command of a handler take effect once, if the client numbers its requests in a session. */
+    public CallOptions once(CallOptions options) {
+        return new RepeatedRequests(this).bySession(options);
     }
 
     public static Consistency consistency(String field, String value) {
@@ -471,11 +450,11 @@ public final class HttpExchange {
         return context.pathParam(name);
     }
 
-    /** Answers with JSON. */
-    public void json(int status, Object value) throws IOException {
+    /** Answers with a record of the contract. */
+    public void json(int status, Record value) throws IOException {
         context.status(status);
         context.contentType("application/json");
-        context.result(JSON.writeValueAsBytes(value));
+        context.result(Wire.JSON.writeValueAsBytes(value));
     }
 
     /** A body that is read into memory. It reserves that memory in the pipeline as its bytes arrive. */

@@ -1,5 +1,6 @@
 package io.moorage.api.http;
 
+import io.javalin.http.Context;
 import io.moorage.api.security.Principal;
 import jakarta.servlet.ReadListener;
 import jakarta.servlet.ServletException;
@@ -32,6 +33,7 @@ import org.slf4j.MDC;
 @NullMarked
 public final class InternalRequest extends HttpServletRequestWrapper {
     private static final String SENDER = "io.moorage.sender";
+    private static final String CAPTURED = "io.moorage.captured";
     private static final String EDIT = "io.moorage.edit";
     private static final List<String> CLIENT_HEADERS =
             List.of("Forwarded", "X-Forwarded-For", "X-Forwarded-Proto", "User-Agent", "Referer");
@@ -62,6 +64,11 @@ public final class InternalRequest extends HttpServletRequestWrapper {
     /** Returns who sends a request; empty if it came from the network. */
     public static Optional<Principal> senderOf(HttpExchange exchange) {
         return Optional.ofNullable((Principal) exchange.context().req().getAttribute(SENDER));
+    }
+
+    /** Whether the response to a request stays in memory, as {@link #capture} has it. */
+    static boolean isCaptured(Context context) {
+        return context.req().getAttribute(CAPTURED) != null;
     }
 
     /** Marks a PutObject or CopyObject as a change of the present object, which keeps what S3 would reset. */
@@ -106,6 +113,7 @@ public final class InternalRequest extends HttpServletRequestWrapper {
     /** Runs the request in this thread, and returns its response in memory. */
     public CapturedResponse capture(HttpExchange outer) throws IOException {
         CapturedResponse response = new CapturedResponse(outer.context().res());
+        attributes.put(CAPTURED, true);
         run(outer, response);
         return response;
     }

@@ -52,6 +52,16 @@ public final class RequestPipeline {
     private static final String HANDLED = "answered";
     private static final int MAX_BUFFERED_KIB = 64 * 1024;
 
+    /** How a request counts in the traffic that the console shows. */
+    public enum Traffic {
+        /** Its duration is that of the cluster. */
+        PROMPT,
+        /** It may wait for an event or for the operator, so its duration says nothing. */
+        MAY_WAIT,
+        /** A page of the console. */
+        UNCOUNTED
+    }
+
     /** Handles one request. */
     @FunctionalInterface
     public interface Handler {
@@ -131,13 +141,14 @@ public final class RequestPipeline {
     }
 
     /** @param operation name of the operation in metrics; the handler may set a more precise one */
-    public void handle(Context context, String operation, Handler handler) {
-        run(context, operation, handler, false);
+    public void handle(Context context, String operation, Traffic traffic, Handler handler) {
+        // What the console asks for its pages is no traffic of users.
+        run(context, operation, InternalRequest.isCaptured(context) ? Traffic.UNCOUNTED : traffic, handler, false);
     }
 
     /** Like {@link #handle}, but is admitted however many requests are running. */
     public void probe(Context context, String operation, Handler handler) {
-        run(context, operation, handler, true);
+        run(context, operation, Traffic.UNCOUNTED, handler, true);
     }
 
     /** Whether a handler has seen the request. Otherwise no route matched it. */
@@ -145,7 +156,7 @@ public final class RequestPipeline {
         return context.attribute(HANDLED) != null;
     }
 
-    private void run(Context context, String operation, Handler handler, boolean probe) {
+    private void run(Context context, String operation, Traffic traffic, Handler handler, boolean probe) {
         RequestAllowance allowance = new RequestAllowance(limiter);
         HttpExchange exchange =
                 new HttpExchange(context, frontEnd.assignRequestId(context), operation, this, allowance);
@@ -195,12 +206,8 @@ public final class RequestPipeline {
             allowance.finish(
                     isLimited ? Outcome.LIMITED : context.statusCode() == 403 ? Outcome.FORBIDDEN : Outcome.ANSWERED);
             long nanos = System.nanoTime() - start;
-            boolean isOfConsole = operation.startsWith("/console") || context.res() instanceof CapturedResponse;
-            if (!probe && !isOfConsole) {
-                // Of the JSON APIs, only files and keys never wait for events. The operations of S3 have no slash.
-                boolean mayWait =
-                        operation.startsWith("/") && !operation.contains("/files") && !operation.startsWith("/kv/");
-                allowance.measure(context.statusCode() >= 500, mayWait, nanos);
+            if (traffic != Traffic.UNCOUNTED) {
+                allowance.measure(context.statusCode() >= 500, traffic == Traffic.MAY_WAIT, nanos);
             }
             record(exchange, nanos);
             MDC.remove("request");

@@ -1,5 +1,6 @@
 package io.moorage.api.kv;
 
+import com.google.common.base.Strings;
 import io.moorage.api.errors.Problem;
 import io.moorage.client.CallOptions;
 import io.moorage.client.kv.Kv;
@@ -8,50 +9,39 @@ import io.moorage.client.kv.Position;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeKind;
 import io.moorage.protocol.v1.EntryKind;
+import io.moorage.sdk.model.ChangeEvent;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 
 /** Changes of a volume, and positions among them, as JSON. */
 public final class ChangeJson {
     private ChangeJson() {}
 
-    public static Map<String, Object> page(ChangeSet set) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("items", set.changes().stream().map(ChangeJson::of).toList());
-        json.put("next", set.next().toString());
-        json.put("more", set.more());
-        json.put("horizon", Long.toString(set.feed().getHorizon()));
-        return json;
+    public static ChangeEvent.Page page(ChangeSet set) {
+        return new ChangeEvent.Page(
+                set.changes().stream().map(ChangeJson::of).toList(),
+                set.next().toString(),
+                set.more(),
+                set.feed().getHorizon());
     }
 
-    public static Map<String, Object> of(Change change) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("id", change.getVersion() + "-" + Integer.toUnsignedString(change.getOrdinal()));
-        json.put("version", Long.toString(change.getVersion()));
-        json.put("kind", kind(change.getKind()));
-        json.put("key", change.getKey());
-        if (!change.getOtherKey().isEmpty()) {
-            json.put("otherKey", change.getOtherKey());
-        }
-        json.put("entry", change.getEntryKind() == EntryKind.ENTRY_KIND_DIRECTORY ? "directory" : "file");
-        json.put("size", change.getSize());
-        if (change.getDeleteMarker()) {
-            json.put("deleteMarker", true);
-        }
-        if (change.getPreviousVersion() != 0) {
-            json.put("previousVersion", Long.toString(change.getPreviousVersion()));
-        }
-        if (change.getLeaseId() != 0) {
-            json.put("lease", Long.toString(change.getLeaseId()));
-        }
-        json.put("time", Instant.ofEpochMilli(change.getTimeMs()).toString());
-        if (change.getHasValue()) {
-            KvJson.putValue(json, change.getValue());
-        }
-        return json;
+    public static ChangeEvent of(Change change) {
+        KvJson.Value value = change.getHasValue() ? KvJson.Value.of(change.getValue()) : KvJson.Value.NONE;
+        return new ChangeEvent(
+                change.getVersion() + "-" + Integer.toUnsignedString(change.getOrdinal()),
+                change.getVersion(),
+                kind(change.getKind()),
+                change.getKey(),
+                Strings.emptyToNull(change.getOtherKey()),
+                change.getEntryKind() == EntryKind.ENTRY_KIND_DIRECTORY ? "directory" : "file",
+                change.getSize(),
+                KvJson.ifTrue(change.getDeleteMarker()),
+                KvJson.unlessZero(change.getPreviousVersion()),
+                KvJson.unlessZero(change.getLeaseId()),
+                Instant.ofEpochMilli(change.getTimeMs()),
+                value.text(),
+                value.base64());
     }
 
     static String kind(ChangeKind kind) {

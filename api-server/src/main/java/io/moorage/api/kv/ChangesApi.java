@@ -7,10 +7,10 @@ import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.Kv.ChangeQuery;
 import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.protocol.v1.Change;
+import io.moorage.sdk.model.ChangeEvent;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
 /** The changes of a volume, at /changes/{volume}: one page, one page after waiting for changes, or a stream of events. */
 public final class ChangesApi {
@@ -45,8 +45,8 @@ public final class ChangesApi {
         EventStream events = new EventStream(exchange);
         while (true) {
             for (Change change : set.changes()) {
-                Map<String, Object> json = ChangeJson.of(change);
-                events.send(ChangeJson.kind(change.getKind()), (String) json.get("id"), json);
+                ChangeEvent event = ChangeJson.of(change);
+                events.send(event.kind(), event.id(), event);
             }
             String position = set.next().toString();
             events.flush(position);

@@ -6,6 +6,7 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.limits.RequestAllowance;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.sdk.model.Wire;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -61,8 +62,7 @@ final class EventStream {
     /** @param id position after this event */
     void send(String event, String id, Object data) throws IOException {
         // Jackson escapes line breaks, so the JSON fits into one data line.
-        String text =
-                "event: " + event + "\nid: " + id + "\ndata: " + HttpExchange.JSON.writeValueAsString(data) + "\n\n";
+        String text = "event: " + event + "\nid: " + id + "\ndata: " + Wire.JSON.writeValueAsString(data) + "\n\n";
         out.write(text.getBytes(StandardCharsets.UTF_8));
         lastEventNanos = System.nanoTime();
     }

@@ -24,9 +24,10 @@ import io.moorage.protocol.v1.KvResult;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.Transact;
+import io.moorage.sdk.model.KeyEntry;
+import io.moorage.sdk.model.KeyOperation;
+import io.moorage.sdk.model.KeyTransaction;
 import java.io.IOException;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 
 /** Keys and transactions of a volume, at /kv/{volume} and /kv/{volume}/{key}. Values have up to 1 MiB. */
@@ -75,13 +76,14 @@ public final class KeysApi {
                 exchange.queryNumber("limit", 100, 1, 1000),
                 keysOnly,
                 call);
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put(
-                "items",
-                page.entries().stream().map(e -> KvJson.of(e, !keysOnly)).toList());
-        json.put("truncated", page.truncated());
-        json.put("next", page.next());
-        exchange.json(200, json);
+        exchange.json(
+                200,
+                new KeyEntry.Page(
+                        page.entries().stream()
+                                .map(e -> KvJson.of(e, !keysOnly))
+                                .toList(),
+                        page.truncated(),
+                        page.next()));
     }
 
     public void put(HttpExchange exchange) throws IOException {
@@ -128,7 +130,7 @@ public final class KeysApi {
                             412,
                             "precondition-failed",
                             version == 0 ? "there is no '" + key + "'" : "'" + key + "' has version " + version)
-                    .with("currentVersion", Long.toString(version));
+                    .withCurrentVersion(version);
         }
         return only;
     }
@@ -169,15 +171,16 @@ public final class KeysApi {
 
     private static void compareAndSwap(HttpExchange exchange, Kv kv, String key, byte[] body) throws IOException {
         exchange.requireJson();
-        CommandJson.Operation request =
-                HttpExchange.parse(body, CommandJson.Operation.class).withKey(key);
+        CommandJson.Operation request = new CommandJson.Operation(
+                HttpExchange.parse(body, KeyOperation.class).withKey(key));
         Cas cas = kv.compareAndSwap(
                 request.expected(), request.newValue(), request.options(), exchange.commandOptions(body));
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("swapped", cas.swapped());
-        json.put("version", Long.toString(cas.version()));
-        cas.current().ifPresent(current -> json.put("current", KvJson.of(current, true)));
-        exchange.json(200, json);
+        exchange.json(
+                200,
+                new KeyEntry.Swapped(
+                        cas.swapped(),
+                        cas.version(),
+                        cas.current().map(current -> KvJson.of(current, true)).orElse(null)));
     }
 
     private static void increment(HttpExchange exchange, Kv kv, String key) throws IOException {
@@ -192,14 +195,14 @@ public final class KeysApi {
 
     private static void transact(HttpExchange exchange, Kv kv, byte[] body) throws IOException {
         exchange.requireJson();
-        Transact transact =
-                HttpExchange.parse(body, CommandJson.Transaction.class).toTransact();
+        Transact transact = CommandJson.toTransact(HttpExchange.parse(body, KeyTransaction.class));
         Result result = kv.submit(transact, exchange.commandOptions(body));
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("succeeded", result.getTransact().getSucceeded());
-        json.put("version", Long.toString(result.getVersion()));
-        json.put("results", KvJson.results(transact, result.getTransact()));
-        exchange.json(200, json);
+        exchange.json(
+                200,
+                new KeyTransaction.Outcome(
+                        result.getTransact().getSucceeded(),
+                        result.getVersion(),
+                        KvJson.results(transact, result.getTransact())));
     }
 
     private static String etag(Entry entry) {

@@ -1,5 +1,6 @@
 package io.moorage.api.kv;
 
+import com.google.common.base.Strings;
 import com.google.protobuf.ByteString;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.files.EncryptedEntries;
@@ -10,14 +11,12 @@ import io.moorage.protocol.v1.KvResult;
 import io.moorage.protocol.v1.Lease;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.TransactResult;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
+import io.moorage.sdk.model.KeyEntry;
+import io.moorage.sdk.model.KeyTransaction;
+import io.moorage.sdk.model.LeaseInfo;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Keys, values, leases and results of operations as JSON. Versions and lease ids are strings, because many JSON parsers read numbers
@@ -26,19 +25,23 @@ import java.util.Map;
 final class KvJson {
     private KvJson() {}
 
-    /** Puts a value as "value" or "valueBase64". */
-    static void putValue(Map<String, Object> json, ByteString value) {
-        try {
-            // A new decoder reports malformed input, which String would replace.
-            json.put(
-                    "value",
-                    StandardCharsets.UTF_8
-                            .newDecoder()
-                            .decode(ByteBuffer.wrap(value.toByteArray()))
-                            .toString());
-        } catch (CharacterCodingException e) {
-            json.put("valueBase64", Base64.getEncoder().encodeToString(value.toByteArray()));
+    /** A value as "value" or "valueBase64"; the other one is null. */
+    record Value(String text, String base64) {
+        static final Value NONE = new Value(null, null);
+
+        static Value of(ByteString value) {
+            return value.isValidUtf8()
+                    ? new Value(value.toStringUtf8(), null)
+                    : new Value(null, Base64.getEncoder().encodeToString(value.toByteArray()));
         }
+    }
+
+    static Boolean ifTrue(boolean flag) {
+        return flag ? Boolean.TRUE : null;
+    }
+
+    static Long unlessZero(long number) {
+        return number == 0 ? null : number;
     }
 
     /** @throws Problem 400 unless exactly one of text and base64 is given */
@@ -56,104 +59,74 @@ final class KvJson {
         }
     }
 
-    static Map<String, Object> of(KeyValue value, boolean withValue) {
-        Entry entry = value.getEntry();
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("key", entry.getKey());
-        json.put("version", Long.toString(entry.getVersion()));
-        json.put("size", entry.getSize());
-        if (entry.getLeaseId() != 0) {
-            json.put("lease", Long.toString(entry.getLeaseId()));
-        }
-        if (!entry.getContentType().isEmpty()) {
-            json.put("contentType", entry.getContentType());
-        }
-        if (EncryptedEntries.isEncrypted(entry)) {
-            json.put("encrypted", true);
-        } else if (value.getValueOmitted()) {
-            json.put("valueOmitted", true);
-        } else if (withValue) {
-            putValue(json, value.getValue());
-        }
-        return json;
+    static KeyEntry of(KeyValue found, boolean withValue) {
+        Entry entry = found.getEntry();
+        boolean isEncrypted = EncryptedEntries.isEncrypted(entry);
+        boolean isOmitted = !isEncrypted && found.getValueOmitted();
+        Value value = withValue && !isEncrypted && !isOmitted ? Value.of(found.getValue()) : Value.NONE;
+        return new KeyEntry(
+                entry.getKey(),
+                entry.getVersion(),
+                entry.getSize(),
+                unlessZero(entry.getLeaseId()),
+                Strings.emptyToNull(entry.getContentType()),
+                ifTrue(isEncrypted),
+                ifTrue(isOmitted),
+                value.text(),
+                value.base64());
     }
 
     /** The results of the operations that a transaction carried out, in their order. */
-    static List<Map<String, Object>> results(Transact transact, TransactResult result) {
+    static List<KeyTransaction.Result> results(Transact transact, TransactResult result) {
         List<KvOperation> operations = result.getSucceeded() ? transact.getSuccessList() : transact.getOtherwiseList();
-        List<Map<String, Object>> results = new ArrayList<>();
+        List<KeyTransaction.Result> results = new ArrayList<>();
         for (int i = 0; i < operations.size(); i++) {
             results.add(result(operations.get(i), result.getResults(i)));
         }
         return results;
     }
 
-    private static Map<String, Object> result(KvOperation operation, KvResult result) {
+    private static KeyTransaction.Result result(KvOperation operation, KvResult result) {
         return switch (operation.getOperationCase()) {
-            case PUT -> put(operation.getPut().getKey(), result);
-            case DELETE -> deleted(operation.getDelete().getKey(), result);
-            case GET -> got(operation.getGet().getKey(), result);
-            case INCREMENT -> incremented(operation.getIncrement().getKey(), result);
-            default -> {
-                Map<String, Object> json = new LinkedHashMap<>();
-                boolean values = !operation.getRange().getKeysOnly();
-                json.put(
-                        "items",
+            case PUT -> KeyTransaction.Result.of(put(operation.getPut().getKey(), result));
+            case DELETE ->
+                KeyTransaction.Result.of(deleted(operation.getDelete().getKey(), result));
+            case GET ->
+                result.hasEntry()
+                        ? KeyTransaction.Result.of(of(result.getEntry(), true))
+                        : KeyTransaction.Result.of(
+                                new KeyEntry.Written(operation.getGet().getKey(), null, false, null));
+            case INCREMENT ->
+                KeyTransaction.Result.of(incremented(operation.getIncrement().getKey(), result));
+            default ->
+                KeyTransaction.Result.ofRange(
                         result.getEntriesList().stream()
-                                .map(entry -> of(entry, values))
-                                .toList());
-                json.put("truncated", result.getTruncated());
-                yield json;
-            }
+                                .map(entry -> of(entry, !operation.getRange().getKeysOnly()))
+                                .toList(),
+                        result.getTruncated());
         };
     }
 
-    static Map<String, Object> put(String key, KvResult result) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("key", key);
-        json.put("version", Long.toString(result.getEntry().getEntry().getVersion()));
-        putPrevious(json, result);
-        return json;
+    static KeyEntry.Written put(String key, KvResult result) {
+        return new KeyEntry.Written(
+                key, result.getEntry().getEntry().getVersion(), result.getExisted(), previous(result));
     }
 
-    static Map<String, Object> deleted(String key, KvResult result) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("key", key);
-        putPrevious(json, result);
-        return json;
+    static KeyEntry.Written deleted(String key, KvResult result) {
+        return new KeyEntry.Written(key, null, result.getExisted(), previous(result));
     }
 
-    private static void putPrevious(Map<String, Object> json, KvResult result) {
-        json.put("existed", result.getExisted());
-        if (result.hasPrevious()) {
-            json.put("previous", of(result.getPrevious(), true));
-        }
+    private static KeyEntry previous(KvResult result) {
+        return result.hasPrevious() ? of(result.getPrevious(), true) : null;
     }
 
-    private static Map<String, Object> got(String key, KvResult result) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("key", key);
-        json.put("existed", result.hasEntry());
-        if (result.hasEntry()) {
-            json.putAll(of(result.getEntry(), true));
-        }
-        return json;
+    static KeyEntry.Incremented incremented(String key, KvResult result) {
+        return new KeyEntry.Incremented(
+                key, result.getNumber(), result.getEntry().getEntry().getVersion());
     }
 
-    static Map<String, Object> incremented(String key, KvResult result) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("key", key);
-        json.put("number", result.getNumber());
-        json.put("version", Long.toString(result.getEntry().getEntry().getVersion()));
-        return json;
-    }
-
-    static Map<String, Object> of(Lease lease) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("lease", Long.toString(lease.getId()));
-        json.put("ttlMs", lease.getTtlMs());
-        json.put("remainingMs", lease.getRemainingMs());
-        json.put("keyCount", lease.getKeys());
-        return json;
+    /** @param keys null to leave them out */
+    static LeaseInfo of(Lease lease, List<String> keys) {
+        return new LeaseInfo(lease.getId(), lease.getTtlMs(), lease.getRemainingMs(), lease.getKeys(), keys);
     }
 }

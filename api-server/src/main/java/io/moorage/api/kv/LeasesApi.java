@@ -6,9 +6,9 @@ import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.Kv.LeaseView;
 import io.moorage.protocol.v1.LeaseResult;
+import io.moorage.sdk.model.LeaseInfo;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
 
 /** Leases of a volume, at /leases/{volume}. When a lease ends, the keys that were put with it are deleted. */
 public final class LeasesApi {
@@ -18,17 +18,14 @@ public final class LeasesApi {
         this.volumes = volumes;
     }
 
-    /** @param ttlMs 1000 to 86400000 */
-    record NewLease(Long ttlMs) {}
-
     public void grant(HttpExchange exchange) throws IOException {
-        NewLease body = exchange.body(NewLease.class);
+        LeaseInfo.Request body = exchange.body(LeaseInfo.Request.class);
         if (body.ttlMs() == null) {
             throw Problem.invalid("'ttlMs' is missing: the lease's time to live, 1000 to 86400000");
         }
-        Map<String, Object> json =
-                KvJson.of(kv(exchange).grantLease(Duration.ofMillis(body.ttlMs()), exchange.callOptions()));
-        exchange.context().header("Location", "/leases/" + exchange.pathParam("volume") + "/" + json.get("lease"));
+        LeaseInfo json = KvJson.of(
+                kv(exchange).grantLease(Duration.ofMillis(body.ttlMs()), exchange.once(exchange.callOptions())), null);
+        exchange.context().header("Location", "/leases/" + exchange.pathParam("volume") + "/" + json.lease());
         exchange.json(201, json);
     }
 
@@ -36,18 +33,16 @@ public final class LeasesApi {
         LeaseView found = kv(exchange)
                 .lease(id(exchange), exchange.callOptions())
                 .orElseThrow(() -> Problem.notFound("there is no lease " + id(exchange) + "; it has ended"));
-        Map<String, Object> json = KvJson.of(found.lease());
-        json.put("keys", found.keys());
-        exchange.json(200, json);
+        exchange.json(200, KvJson.of(found.lease(), found.keys()));
     }
 
     public void keepAlive(HttpExchange exchange) throws IOException {
-        exchange.json(200, KvJson.of(kv(exchange).keepAlive(id(exchange), exchange.callOptions())));
+        exchange.json(200, KvJson.of(kv(exchange).keepAlive(id(exchange), exchange.callOptions()), null));
     }
 
     public void revoke(HttpExchange exchange) throws IOException {
         LeaseResult result = kv(exchange).revoke(id(exchange), exchange.callOptions());
-        exchange.json(200, Map.of("existed", result.hasLease(), "deleted", result.getDeleted()));
+        exchange.json(200, new LeaseInfo.Revoked(result.hasLease(), result.getDeleted()));
     }
 
     private Kv kv(HttpExchange exchange) {

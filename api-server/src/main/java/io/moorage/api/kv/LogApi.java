@@ -18,6 +18,9 @@ import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.Role;
 import io.moorage.protocol.v1.Transact;
+import io.moorage.sdk.model.KeyOperation;
+import io.moorage.sdk.model.LogItem;
+import io.moorage.sdk.model.LogMembers;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,7 +51,7 @@ public final class LogApi {
     /** Shows the replicas of the volume's home group: roles, terms, indexes, lag. */
     public void members(HttpExchange exchange) throws IOException {
         VolumeRef volume = volumes.find(exchange, exchange.pathParam("volume"), "");
-        List<Map<String, Object>> members = new ArrayList<>();
+        Map<ManagedNode, ReplicaInfo> replicas = new LinkedHashMap<>();
         String leader = null;
         String leaderAddress = null;
         long term = 0;
@@ -65,51 +68,46 @@ public final class LogApi {
                     leaderAddress = node.view().address();
                 }
                 term = Math.max(term, replica.getTerm());
-                members.add(member(node, replica));
+                replicas.put(node, replica);
             }
         }
-        for (Map<String, Object> member : members) {
-            member.put("lag", Math.max(0, commit - (long) member.get("appliedIndex")));
+        List<LogMembers.Member> members = new ArrayList<>();
+        for (Map.Entry<ManagedNode, ReplicaInfo> each : replicas.entrySet()) {
+            members.add(member(each.getKey(), each.getValue(), commit));
         }
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("volume", volume.name());
-        json.put("group", volume.group().toString());
-        json.put("leader", leader);
-        json.put("leaderAddress", leaderAddress);
-        json.put("term", term);
-        json.put("members", members);
-        exchange.json(200, json);
+        exchange.json(
+                200, new LogMembers(volume.name(), volume.group().toString(), leader, leaderAddress, term, members));
     }
 
-    private static Map<String, Object> member(ManagedNode node, ReplicaInfo replica) {
+    private static LogMembers.Member member(ManagedNode node, ReplicaInfo replica, long commit) {
         NodeInfo info = node.view().info().orElse(NodeInfo.getDefaultInstance());
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("node", node.name());
-        json.put("id", info.getId());
-        json.put("address", node.view().address());
-        json.put("isLeader", replica.getRole() == Role.ROLE_LEADER);
-        json.put("role", replica.getRole().name().substring("ROLE_".length()).toLowerCase(Locale.ROOT));
-        json.put("term", replica.getTerm());
-        json.put("lastLogIndex", replica.getLastLogIndex());
-        json.put("commitIndex", replica.getCommitIndex());
-        json.put("appliedIndex", replica.getAppliedIndex());
-        json.put("snapshotIndex", replica.getSnapshotIndex());
-        json.put("reason", replica.getReason());
-        return json;
+        return new LogMembers.Member(
+                node.name(),
+                info.getId(),
+                node.view().address(),
+                replica.getRole() == Role.ROLE_LEADER,
+                replica.getRole().name().substring("ROLE_".length()).toLowerCase(Locale.ROOT),
+                replica.getTerm(),
+                replica.getLastLogIndex(),
+                replica.getCommitIndex(),
+                replica.getAppliedIndex(),
+                replica.getSnapshotIndex(),
+                replica.getReason(),
+                Math.max(0, commit - replica.getAppliedIndex()));
     }
 
     public void submit(HttpExchange exchange) throws IOException {
         Kv kv = kv(exchange);
         exchange.requireJson();
         exchange.withBody(2 * StoreLimits.MAX_VALUE_BYTES, body -> {
-            Transact transact =
-                    HttpExchange.parse(body, CommandJson.Operation.class).toTransact();
+            Transact transact = new CommandJson.Operation(HttpExchange.parse(body, KeyOperation.class)).toTransact();
             Result result = kv.submit(transact, exchange.commandOptions(body));
-            Map<String, Object> json = new LinkedHashMap<>();
-            json.put("index", result.getVersion());
-            json.put("succeeded", result.getTransact().getSucceeded());
-            json.put("result", KvJson.results(transact, result.getTransact()).get(0));
-            exchange.json(200, json);
+            exchange.json(
+                    200,
+                    new LogItem.Submitted(
+                            result.getVersion(),
+                            result.getTransact().getSucceeded(),
+                            KvJson.results(transact, result.getTransact()).get(0)));
         });
     }
 
@@ -125,12 +123,13 @@ public final class LogApi {
             return;
         }
         ReadLogResponse page = kv.log(from, limit, exchange.callOptions());
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("items", page.getCommandsList().stream().map(LoggedJson::of).toList());
-        json.put("next", page.getNextVersion() - 1);
-        json.put("more", page.getMore());
-        json.put("horizon", page.getHorizon());
-        exchange.json(200, json);
+        exchange.json(
+                200,
+                new LogItem.Page(
+                        page.getCommandsList().stream().map(LoggedJson::of).toList(),
+                        page.getNextVersion() - 1,
+                        page.getMore(),
+                        page.getHorizon()));
     }
 
     private void stream(HttpExchange exchange, Kv kv, long from, int limit) throws IOException {
@@ -172,19 +171,16 @@ public final class LogApi {
         long index = index(exchange);
         Duration wait = exchange.waitTime().orElse(MIN_WAIT);
         Kv kv = kv(exchange);
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("index", index);
+        LogItem.Commitment json;
         try (Watchers.Permit permit = watchers.acquire()) {
             AwaitResponse reached =
                     kv.await(index, CallOptions.DEFAULT.withDeadline(wait.compareTo(MIN_WAIT) < 0 ? MIN_WAIT : wait));
-            json.put("committed", true);
-            json.put("term", reached.getTerm());
+            json = new LogItem.Commitment(index, true, reached.getTerm(), null);
         } catch (MoorageException e) {
             if (e.code() != ErrorCode.ERROR_CODE_UNAVAILABLE) {
                 throw e;
             }
-            json.put("committed", false);
-            json.put("reason", e.getMessage());
+            json = new LogItem.Commitment(index, false, null, e.getMessage());
         }
         exchange.json(200, json);
     }

@@ -1,92 +1,78 @@
 package io.moorage.api.kv;
 
+import com.google.protobuf.ByteString;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Compare;
 import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.LoggedCommand;
 import io.moorage.protocol.v1.Transact;
+import io.moorage.sdk.model.KeyComparison;
+import io.moorage.sdk.model.LogItem;
+import io.moorage.sdk.model.LogItemCommandBuilder;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 
 /** Committed commands of the log as JSON. */
 final class LoggedJson {
     private LoggedJson() {}
 
     /** Index and term are JSON numbers: they stay far below 2^53. */
-    static Map<String, Object> of(LoggedCommand logged) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("index", logged.getVersion());
-        json.put("term", logged.getTerm());
-        json.put("time", Instant.ofEpochMilli(logged.getTimestampMs()).toString());
-        json.put("command", of(logged.getCommand()));
-        return json;
+    static LogItem of(LoggedCommand logged) {
+        return new LogItem(
+                logged.getVersion(),
+                logged.getTerm(),
+                Instant.ofEpochMilli(logged.getTimestampMs()),
+                of(logged.getCommand()).build());
     }
 
-    private static Map<String, Object> of(Command command) {
+    private static LogItemCommandBuilder of(Command command) {
         return switch (command.getOperationCase()) {
             case TRANSACT -> transact(command.getTransact());
-            case PUT -> {
-                Map<String, Object> json = keyed("put", command.getPut().getKey());
-                if (command.getPut().getContent().hasInline()) {
-                    KvJson.putValue(json, command.getPut().getContent().getInline());
-                } else {
-                    json.put(
-                            "extents", command.getPut().getContent().getStored().getExtentsCount());
-                }
-                yield json;
-            }
-            case APPEND -> keyed("append", command.getAppend().getKey());
-            case DELETE -> keyed("delete", command.getDelete().getKey());
-            case RENAME -> {
-                Map<String, Object> json = keyed("rename", command.getRename().getFrom());
-                json.put("to", command.getRename().getTo());
-                yield json;
-            }
-            case COPY -> {
-                Map<String, Object> json = keyed("copy", command.getCopy().getFrom());
-                json.put("to", command.getCopy().getTo());
-                yield json;
-            }
-            default -> {
-                Map<String, Object> json = new LinkedHashMap<>();
-                json.put("kind", camel(command.getOperationCase().name()));
-                yield json;
-            }
+            case PUT ->
+                command.getPut().getContent().hasInline()
+                        ? put(
+                                command.getPut().getKey(),
+                                command.getPut().getContent().getInline())
+                        : ofKind("put")
+                                .key(command.getPut().getKey())
+                                .extents(command.getPut()
+                                        .getContent()
+                                        .getStored()
+                                        .getExtentsCount());
+            case APPEND -> ofKind("append").key(command.getAppend().getKey());
+            case DELETE -> ofKind("delete").key(command.getDelete().getKey());
+            case RENAME ->
+                ofKind("rename")
+                        .key(command.getRename().getFrom())
+                        .to(command.getRename().getTo());
+            case COPY ->
+                ofKind("copy")
+                        .key(command.getCopy().getFrom())
+                        .to(command.getCopy().getTo());
+            default -> ofKind(camel(command.getOperationCase().name()));
         };
     }
 
     /** Shows a transaction that /log/{volume}/commands made of one operation as that operation. */
-    private static Map<String, Object> transact(Transact transact) {
+    private static LogItemCommandBuilder transact(Transact transact) {
         if (transact.getCompareCount() == 0 && transact.getSuccessCount() == 1 && transact.getOtherwiseCount() == 0) {
             return of(transact.getSuccess(0));
         }
         if (isCas(transact)) {
-            Map<String, Object> json = of(transact.getSuccess(0));
-            json.put("kind", "cas");
+            LogItemCommandBuilder cas = of(transact.getSuccess(0)).kind("cas");
             Compare compare = transact.getCompare(0);
-            switch (compare.getTargetCase()) {
-                case VALUE -> {
-                    Map<String, Object> value = new LinkedHashMap<>();
-                    KvJson.putValue(value, compare.getValue());
-                    value.forEach((name, text) -> json.put(
-                            "expected" + name.substring(0, 1).toUpperCase(Locale.ROOT) + name.substring(1), text));
-                }
-                case VERSION -> json.put("expectedVersion", Long.toString(compare.getVersion()));
-                default -> json.put("expectedAbsent", !compare.getExists());
-            }
-            return json;
+            KeyComparison expected = of(compare);
+            return compare.hasValue() || compare.hasVersion()
+                    ? cas.expectedValue(expected.value())
+                            .expectedValueBase64(expected.valueBase64())
+                            .expectedVersion(expected.version())
+                    : cas.expectedAbsent(!compare.getExists());
         }
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("kind", "txn");
-        json.put(
-                "compare",
-                transact.getCompareList().stream().map(LoggedJson::of).toList());
-        json.put("then", operations(transact.getSuccessList()));
-        json.put("else", operations(transact.getOtherwiseList()));
-        return json;
+        return ofKind("txn")
+                .compare(transact.getCompareList().stream().map(LoggedJson::of).toList())
+                .then(operations(transact.getSuccessList()))
+                .otherwise(operations(transact.getOtherwiseList()));
     }
 
     private static boolean isCas(Transact transact) {
@@ -100,58 +86,49 @@ final class LoggedJson {
                         .equals(transact.getSuccess(0).getPut().getKey());
     }
 
-    private static List<Map<String, Object>> operations(List<KvOperation> operations) {
-        return operations.stream().map(LoggedJson::of).toList();
+    private static List<LogItem.Command> operations(List<KvOperation> operations) {
+        return operations.stream().map(operation -> of(operation).build()).toList();
     }
 
-    private static Map<String, Object> of(Compare compare) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("key", compare.getKey());
-        json.put("relation", camel(compare.getRelation().name().substring("RELATION_".length())));
-        switch (compare.getTargetCase()) {
-            case VALUE -> KvJson.putValue(json, compare.getValue());
-            case VERSION -> json.put("version", Long.toString(compare.getVersion()));
-            case EXISTS -> json.put("exists", compare.getExists());
-            case SIZE -> json.put("size", compare.getSize());
-            default -> json.put("lease", Long.toString(compare.getLeaseId()));
-        }
-        return json;
+    private static KeyComparison of(Compare compare) {
+        KvJson.Value value = compare.hasValue() ? KvJson.Value.of(compare.getValue()) : KvJson.Value.NONE;
+        return new KeyComparison(
+                compare.getKey(),
+                camel(compare.getRelation().name().substring("RELATION_".length())),
+                value.text(),
+                value.base64(),
+                compare.hasVersion() ? compare.getVersion() : null,
+                compare.hasExists() ? compare.getExists() : null,
+                compare.hasSize() ? compare.getSize() : null,
+                compare.hasLeaseId() ? compare.getLeaseId() : null);
     }
 
-    private static Map<String, Object> of(KvOperation operation) {
+    private static LogItemCommandBuilder of(KvOperation operation) {
         return switch (operation.getOperationCase()) {
-            case PUT -> {
-                Map<String, Object> json = keyed("put", operation.getPut().getKey());
-                KvJson.putValue(json, operation.getPut().getValue());
-                if (operation.getPut().getLeaseId() != 0) {
-                    json.put("lease", Long.toString(operation.getPut().getLeaseId()));
-                }
-                yield json;
-            }
-            case GET -> keyed("get", operation.getGet().getKey());
-            case DELETE -> keyed("delete", operation.getDelete().getKey());
-            case INCREMENT -> {
-                Map<String, Object> json =
-                        keyed("increment", operation.getIncrement().getKey());
-                json.put("by", operation.getIncrement().getBy());
-                yield json;
-            }
-            default -> {
-                Map<String, Object> json = new LinkedHashMap<>();
-                json.put("kind", "range");
-                json.put("prefix", operation.getRange().getPrefix());
-                json.put("startAfter", operation.getRange().getStartAfter());
-                json.put("limit", operation.getRange().getLimit());
-                yield json;
-            }
+            case PUT ->
+                put(operation.getPut().getKey(), operation.getPut().getValue())
+                        .lease(KvJson.unlessZero(operation.getPut().getLeaseId()));
+            case GET -> ofKind("get").key(operation.getGet().getKey());
+            case DELETE -> ofKind("delete").key(operation.getDelete().getKey());
+            case INCREMENT ->
+                ofKind("increment")
+                        .key(operation.getIncrement().getKey())
+                        .by(operation.getIncrement().getBy());
+            default ->
+                ofKind("range")
+                        .prefix(operation.getRange().getPrefix())
+                        .startAfter(operation.getRange().getStartAfter())
+                        .limit(operation.getRange().getLimit());
         };
     }
 
-    private static Map<String, Object> keyed(String kind, String key) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("kind", kind);
-        json.put("key", key);
-        return json;
+    private static LogItemCommandBuilder put(String key, ByteString bytes) {
+        KvJson.Value value = KvJson.Value.of(bytes);
+        return ofKind("put").key(key).value(value.text()).valueBase64(value.base64());
+    }
+
+    private static LogItemCommandBuilder ofKind(String kind) {
+        return LogItemCommandBuilder.builder().kind(kind);
     }
 
     private static String camel(String name) {

@@ -1,6 +1,5 @@
 package io.moorage.api.kv;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.protobuf.ByteString;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
@@ -13,13 +12,14 @@ import io.moorage.client.kv.KvOperations;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.protocol.v1.KeyValue;
 import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.KvResult;
 import io.moorage.protocol.v1.LoggedCommand;
 import io.moorage.protocol.v1.ReadLogResponse;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.Transact;
+import io.moorage.sdk.model.KeyEntry;
+import io.moorage.sdk.model.RaftCommit;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -55,11 +55,10 @@ public final class RaftApi {
      * @param kind put, get or cas
      * @param compareValue what cas compares the present value with; null: the key must be absent
      */
-    record Submission(
-            String kind,
-            String key,
-            String value,
-            @JsonProperty("compare_value") String compareValue) {
+    private record Submission(String kind, String key, String value, String compareValue) {
+        Submission(RaftCommit.Submission body) {
+            this(body.kind(), body.key(), body.value(), body.compareValue());
+        }
 
         Transact toTransact() {
             if (key == null || key.isEmpty()) {
@@ -89,13 +88,9 @@ public final class RaftApi {
         }
     }
 
-    record Wait(
-            @JsonProperty("log_index") Long logIndex,
-            @JsonProperty("timeout_ms") Long timeoutMs) {}
-
     /** Tells whether commands can be committed now. Every API server forwards them to the leader, so that all answer the same. */
     public void isLeader(HttpExchange exchange) throws IOException {
-        exchange.json(200, Map.of("is_leader", reachesLeader(exchange)));
+        exchange.json(200, new RaftCommit.Leadership(reachesLeader(exchange)));
     }
 
     private boolean reachesLeader(HttpExchange exchange) {
@@ -117,41 +112,42 @@ public final class RaftApi {
         Kv kv = kv(exchange);
         exchange.requireJson();
         exchange.withBody(2 * StoreLimits.MAX_VALUE_BYTES, body -> {
-            Submission submission = HttpExchange.parse(body, Submission.class);
+            Submission submission = new Submission(HttpExchange.parse(body, RaftCommit.Submission.class));
             Transact transact = submission.toTransact();
             Result result = kv.submit(transact, exchange.commandOptions(body));
             boolean succeeded = result.getTransact().getSucceeded();
             KvOperation done = succeeded ? transact.getSuccess(0) : transact.getOtherwise(0);
             KvResult answer = result.getTransact().getResults(0);
             boolean existed = done.hasPut() ? answer.getExisted() : answer.hasEntry();
-            Map<String, Object> json = new LinkedHashMap<>();
-            json.put("log_index", result.getVersion());
-            json.put("is_leader", true);
-            json.put("succeeded", succeeded);
-            json.put("existed", existed);
-            String name = submission.kind().equals("get") ? "value" : "previous_value";
-            json.put(name, null);
-            if (existed) {
-                putValue(json, name, done.hasPut() ? answer.getPrevious() : answer.getEntry());
-            }
-            exchange.json(200, json);
-        });
-    }
-
-    /** Puts the value as text or base64, or says why it is missing. */
-    private static void putValue(Map<String, Object> json, String name, KeyValue before) {
-        KvJson.of(before, true).forEach((field, value) -> {
-            if (field.startsWith("value")) {
-                json.put(snakeCase(field).replace("value", name), value);
-            } else if (field.equals("encrypted")) {
-                json.put(field, value);
-            }
+            KeyEntry before = KvJson.of(done.hasPut() ? answer.getPrevious() : answer.getEntry(), existed);
+            long index = result.getVersion();
+            exchange.json(
+                    200,
+                    submission.kind().equals("get")
+                            ? new RaftCommit.Got(
+                                    index,
+                                    true,
+                                    succeeded,
+                                    existed,
+                                    before.value(),
+                                    before.valueBase64(),
+                                    before.valueOmitted(),
+                                    before.encrypted())
+                            : new RaftCommit.Replaced(
+                                    index,
+                                    true,
+                                    succeeded,
+                                    existed,
+                                    before.value(),
+                                    before.valueBase64(),
+                                    before.valueOmitted(),
+                                    before.encrypted()));
         });
     }
 
     public void waitCommit(HttpExchange exchange) throws IOException {
         Kv kv = kv(exchange);
-        Wait request = exchange.body(Wait.class);
+        RaftCommit.Wait request = exchange.body(RaftCommit.Wait.class);
         if (request.logIndex() == null) {
             throw Problem.invalid("'log_index' is missing");
         }
@@ -198,21 +194,14 @@ public final class RaftApi {
         while (page.getCommandsCount() == 0 && page.getMore()) {
             page = kv.log(page.getNextVersion(), MAX_COMMITS, exchange.callOptions());
         }
-        List<Map<String, Object>> commits =
+        List<RaftCommit> commits =
                 page.getCommandsList().stream().map(RaftApi::commit).toList();
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("commits", commits);
-        json.put("count", commits.size());
-        json.put("more", page.getMore());
-        exchange.json(200, json);
+        exchange.json(200, new RaftCommit.Page(commits, commits.size(), page.getMore()));
     }
 
-    private static Map<String, Object> commit(LoggedCommand logged) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("index", logged.getVersion());
-        json.put("term", logged.getTerm());
-        json.put("command", renamed(LoggedJson.of(logged).get("command")));
-        return json;
+    private static RaftCommit commit(LoggedCommand logged) {
+        Object command = HttpExchange.JSON.convertValue(LoggedJson.of(logged).command(), Object.class);
+        return new RaftCommit(logged.getVersion(), logged.getTerm(), HttpExchange.JSON.valueToTree(renamed(command)));
     }
 
     /** The same JSON with this API's names. */

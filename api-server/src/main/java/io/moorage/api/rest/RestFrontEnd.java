@@ -32,7 +32,21 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
      *
      * @param path template with {parameters}; a final * matches the rest of the path
      */
-    public record Route(HandlerType method, String path, RoutePermission permission, RequestPipeline.Handler handler) {
+    public record Route(
+            HandlerType method,
+            String path,
+            RoutePermission permission,
+            RequestPipeline.Handler handler,
+            RequestPipeline.Traffic traffic) {
+        public Route(HandlerType method, String path, RoutePermission permission, RequestPipeline.Handler handler) {
+            this(method, path, permission, handler, RequestPipeline.Traffic.MAY_WAIT);
+        }
+
+        /** Marks a route that never waits for an event, so that its duration counts as the cluster's latency. */
+        public Route prompt() {
+            return new Route(method, path, permission, handler, RequestPipeline.Traffic.PROMPT);
+        }
+
         public static Route get(String path, RoutePermission permission, RequestPipeline.Handler handler) {
             return new Route(HandlerType.GET, path, permission, handler);
         }
@@ -79,7 +93,8 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
                     route.path(),
                     route.isProbe()
                             ? context -> pipeline.probe(context, route.path(), route.handler())
-                            : context -> pipeline.handle(context, route.path(), exchange -> handle(exchange, route)));
+                            : context -> pipeline.handle(
+                                    context, route.path(), route.traffic(), exchange -> handle(exchange, route)));
         }
         javalin.routes.error(404, "*", context -> unmatched(context, "not-found", "no route has this path"));
         javalin.routes.error(

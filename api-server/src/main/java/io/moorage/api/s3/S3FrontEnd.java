@@ -114,7 +114,7 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
         if (mount.isEmpty() && isProbe(context)) {
             pipeline.probe(context, "Health", context.path().endsWith("/live") ? health::live : health::ready);
         } else {
-            pipeline.handle(context, "Unknown", exchange -> dispatch(exchange, mount));
+            pipeline.handle(context, "Unknown", RequestPipeline.Traffic.PROMPT, exchange -> dispatch(exchange, mount));
         }
     }
 

@@ -6,15 +6,11 @@ import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
-import io.moorage.client.FileBatches;
+import io.moorage.client.FileOperations;
 import io.moorage.client.PutOptions;
-import io.moorage.client.VersionedStore;
-import io.moorage.client.VolumeHistory;
-import io.moorage.client.VolumeMounts;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeReplication;
 import io.moorage.client.VolumeStore;
-import io.moorage.client.VolumeStore.UnreadableEntries;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ListResponse;
@@ -31,7 +27,7 @@ import java.util.function.Supplier;
  * The files of a volume for the sender of one request: each call checks the keys that it names before the volume is looked up. Every
  * method throws {@link io.moorage.api.errors.Problem} with status 403 if it is not allowed. Not thread-safe.
  */
-final class AuthorizedStore implements VolumeStore {
+final class AuthorizedStore implements FileOperations {
     private final Authorizer authorizer;
     private final String volume;
     private final Supplier<VolumeStore> store;
@@ -81,33 +77,8 @@ final class AuthorizedStore implements VolumeStore {
     }
 
     @Override
-    public VersionedStore versions() {
-        throw new UnsupportedOperationException("only S3 uses versions, and it checks rights by itself");
-    }
-
-    @Override
-    public VolumeHistory history() {
-        throw new UnsupportedOperationException("use AuthorizedVolumes.history");
-    }
-
-    @Override
-    public FileBatches batches() {
-        throw new UnsupportedOperationException("the handlers of batches check the rights for each file by themselves");
-    }
-
-    @Override
-    public VolumeMounts mounts() {
-        throw new UnsupportedOperationException("only mounts use these calls, and they check rights by themselves");
-    }
-
-    @Override
     public VolumeReplication replication() {
         return allowedBelow(Permission.MANAGE, "").replication();
-    }
-
-    @Override
-    public VolumeStore hidden() {
-        throw new UnsupportedOperationException("hidden keys belong to the API servers");
     }
 
     @Override
@@ -188,7 +159,7 @@ final class AuthorizedStore implements VolumeStore {
     }
 
     @Override
-    public UnreadableEntries unreadable(String startAfter) {
+    public VolumeStore.UnreadableEntries unreadable(String startAfter) {
         return allowedBelow(Permission.LIST, "").unreadable(startAfter);
     }
 }

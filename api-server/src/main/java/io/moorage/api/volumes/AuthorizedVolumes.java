@@ -4,6 +4,7 @@ import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer;
+import io.moorage.client.FileOperations;
 import io.moorage.client.VolumeHistory;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
@@ -17,7 +18,7 @@ import java.util.Map;
  */
 public record AuthorizedVolumes(VolumeAccess volumes) {
     /** Opens a volume as files. Missing volumes and missing rights are reported by its methods. */
-    public VolumeStore store(HttpExchange exchange, String volume) {
+    public FileOperations store(HttpExchange exchange, String volume) {
         return new AuthorizedStore(
                 exchange.authorizer(),
                 volume,

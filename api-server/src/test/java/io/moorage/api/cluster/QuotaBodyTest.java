@@ -3,9 +3,10 @@ package io.moorage.api.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.moorage.api.cluster.VolumesApi.CreateBody;
-import io.moorage.api.cluster.VolumesApi.QuotaBody;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.sdk.model.NewVolume;
+import io.moorage.sdk.model.VolumeChanges;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
@@ -14,11 +15,11 @@ import org.junit.jupiter.api.Test;
 class QuotaBodyTest {
     @Test
     void aQuotaIsAnObjectOrASize() throws IOException {
-        assertThat(quota("{\"bytes\": \"1.5Gi\", \"entries\": 7}")).isEqualTo(new QuotaBody(3L << 29, 7L));
-        assertThat(quota("{\"bytes\": 5}")).isEqualTo(new QuotaBody(5L, null));
-        assertThat(quota("\"10GB\"")).isEqualTo(new QuotaBody(10_000_000_000L, null));
-        assertThat(quota("2000000")).isEqualTo(new QuotaBody(2_000_000L, null));
-        assertThat(quota("1e9")).isEqualTo(new QuotaBody(1_000_000_000L, null));
+        assertThat(quota("{\"bytes\": \"1.5Gi\", \"entries\": 7}")).isEqualTo(new VolumeChanges.NewQuota(3L << 29, 7L));
+        assertThat(quota("{\"bytes\": 5}")).isEqualTo(new VolumeChanges.NewQuota(5L, null));
+        assertThat(quota("\"10GB\"")).isEqualTo(new VolumeChanges.NewQuota(10_000_000_000L, null));
+        assertThat(quota("2000000")).isEqualTo(new VolumeChanges.NewQuota(2_000_000L, null));
+        assertThat(quota("1e9")).isEqualTo(new VolumeChanges.NewQuota(1_000_000_000L, null));
     }
 
     @Test
@@ -29,8 +30,9 @@ class QuotaBodyTest {
         assertThatThrownBy(() -> quota("{\"byte\": 1}")).hasMessageContaining("field 'quota.byte' is not known");
     }
 
-    private static QuotaBody quota(String json) throws IOException {
-        return HttpExchange.parse(("{\"quota\": " + json + "}").getBytes(StandardCharsets.UTF_8), CreateBody.class)
+    private static VolumeChanges.NewQuota quota(String json) throws IOException {
+        byte[] body = ("{\"quota\": " + json + "}").getBytes(StandardCharsets.UTF_8);
+        return VolumesApi.read(HttpExchange.parse(body, JsonNode.class), NewVolume.class)
                 .quota();
     }
 }

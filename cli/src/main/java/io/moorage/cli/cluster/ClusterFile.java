@@ -4,10 +4,10 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
-import io.moorage.cli.JsonText;
 import io.moorage.cli.process.PortPlan;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.protocol.BuildVersion;
+import io.moorage.sdk.model.Wire;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,7 +74,7 @@ public record ClusterFile(
         }
         JsonNode json;
         try {
-            json = JsonText.parse(Files.readAllBytes(file));
+            json = Wire.JSON.readTree(Files.readAllBytes(file));
         } catch (com.fasterxml.jackson.core.JsonProcessingException e) {
             throw refuse(file, "is damaged: " + e.getOriginalMessage(), e);
         }
@@ -131,7 +131,7 @@ public record ClusterFile(
         if (!read(directory).equals(Optional.of(this))) {
             PrivateFiles.replace(
                     directory.resolve(NAME),
-                    JsonText.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(this) + "\n");
+                    Wire.JSON.writerWithDefaultPrettyPrinter().writeValueAsString(this) + "\n");
         }
     }
 

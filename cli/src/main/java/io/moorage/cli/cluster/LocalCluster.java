@@ -8,12 +8,13 @@ import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.process.PortPlan;
 import io.moorage.cli.process.ProcessFiles;
 import io.moorage.cli.rest.AccessKey;
-import io.moorage.cli.rest.Endpoint;
+import io.moorage.cli.rest.Clients;
 import io.moorage.localkubernetes.Kubeconfig;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.InProcess;
 import io.moorage.protocol.config.UserText;
+import io.moorage.sdk.http.Endpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -165,7 +166,8 @@ public final class LocalCluster {
         }
         Path credentials = ClusterDirectory.credentials(directory);
         return Files.exists(credentials)
-                ? api.withKey(AccessKey.read(credentials), "`moorage up` writes the present ones to " + credentials)
+                ? Clients.withKey(
+                        api, AccessKey.read(credentials), "`moorage up` writes the present ones to " + credentials)
                 : api;
     }
 
@@ -197,7 +199,8 @@ public final class LocalCluster {
         Kubeconfig config = Kubeconfig.read(kubeconfig());
         return Endpoint.of(config.server())
                 .trusting(config.certificateAuthority())
-                .withToken(config.token(), "restart the cluster with `moorage down` and `moorage up`");
+                .withToken(config.token())
+                .withRemedy("restart the cluster with `moorage down` and `moorage up`");
     }
 
     /** {@code moorage serve} opens the port of Kubernetes a moment after its other ports. */

@@ -6,9 +6,13 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.rest.AccessKey;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.cli.rest.Endpoint;
+import io.moorage.cli.rest.Clients;
+import io.moorage.sdk.ClusterClient;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.model.NodeStatus;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -20,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Asks a local cluster for its state, and waits until it is ready. Kubernetes tells what is planned and what the
@@ -75,16 +80,16 @@ public final class LocalClusterClient {
     private static final class CachedClient {
         private final String remedy;
         private Endpoint server;
-        private ApiClient client;
+        private MoorageApi client;
 
         CachedClient(String remedy) {
             this.remedy = remedy;
         }
 
-        ApiClient of(Endpoint present) {
+        MoorageApi of(Endpoint present) {
             if (!present.equals(server)) {
                 server = present;
-                client = new ApiClient(present, Duration.ZERO, remedy);
+                client = Clients.of(present, Duration.ZERO, remedy);
             }
             return client;
         }
@@ -96,12 +101,24 @@ public final class LocalClusterClient {
 
     private JsonNode kubernetes(ApiRequest request) throws IOException {
         try {
-            return kubernetes.of(cluster.kubernetes()).send(request.maxSilence(KUBERNETES_TIMEOUT));
-        } catch (Failure e) {
+            return kubernetes
+                    .of(cluster.kubernetes())
+                    .http()
+                    .send(request.maxSilence(KUBERNETES_TIMEOUT), JsonNode.class);
+        } catch (Failure | ApiException caught) {
+            Failure e = Failure.from(caught);
             boolean hasEnded = e.exitCode() == ExitCode.UNAVAILABLE
                     && !cluster.isOneProcess()
                     && !cluster.supervisor().isRunning();
             throw hasEnded ? e.withMessage(SupervisorCheck.describe("moorage --data " + cluster.directory())) : e;
+        }
+    }
+
+    private <T> T probe(Duration timeout, Function<ClusterClient, T> call) throws IOException {
+        try {
+            return call.apply(api.of(cluster.api()).cluster().probing(timeout));
+        } catch (ApiException e) {
+            throw Failure.of(e);
         }
     }
 
@@ -239,9 +256,9 @@ public final class LocalClusterClient {
                 .json(Map.of("spec", Map.of("api", Map.of("s3", Map.of("domains", domains)))))
                 .header("Content-Type", "application/merge-patch+json"));
         await(timeout, SLOW_POLL_INTERVAL_MS, () -> {
-            JsonNode config = api.of(cluster.api())
-                    .send(ApiRequest.of("GET", "/storage/config").maxSilence(PROBE_TIMEOUT));
-            return texts(config.findPath("s3.domains")).equals(domains)
+            return domains.equals(probe(PROBE_TIMEOUT, ClusterClient::settings)
+                            .values()
+                            .get("s3.domains"))
                     ? problem()
                     : "the API server has not restarted yet";
         });
@@ -343,10 +360,7 @@ public final class LocalClusterClient {
         await(timeout, () -> {
             probeAll();
             // An API server that outlived its supervisor would not see changes until its watches have reconnected.
-            String reason = api.of(cluster.api())
-                    .send(ApiRequest.of("GET", "/storage/health").maxSilence(KUBERNETES_TIMEOUT))
-                    .path("reason")
-                    .asText();
+            String reason = probe(KUBERNETES_TIMEOUT, ClusterClient::health).reason();
             return reason.contains("the Kubernetes API") ? reason : "";
         });
     }
@@ -367,18 +381,20 @@ public final class LocalClusterClient {
     }
 
     private void probeAll() throws IOException {
-        api.of(cluster.api()).send(ApiRequest.of("GET", "/storage/health/ready").maxSilence(PROBE_TIMEOUT));
+        probe(PROBE_TIMEOUT, client -> {
+            client.awaitReady();
+            return true;
+        });
         for (ManagedProcess node : cluster.nodes()) {
             probeNode(node.name());
         }
     }
 
     private void probeNode(String name) throws IOException {
-        JsonNode node = api.of(cluster.api())
-                .send(ApiRequest.of("GET", "/storage/nodes/" + name).maxSilence(PROBE_TIMEOUT));
-        String state = node.path("state").asText();
+        NodeStatus node = probe(PROBE_TIMEOUT, client -> client.node(name));
+        String state = node.state();
         if (state.equals("Unreachable") || state.equals("Stopping")) {
-            String error = node.path("error").asText();
+            String error = node.error();
             throw Failure.of(
                     ExitCode.UNAVAILABLE,
                     name + (state.equals("Stopping") ? " is stopping" : " does not answer")

@@ -2,8 +2,8 @@ package io.moorage.cli.cluster;
 
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
+import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.http.ClientSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
  * <p>Requests that change resources fail. All others need only the storage nodes, so they continue after one warning. Thread-safe.
  */
 @NullMarked
-public final class SupervisorCheck implements ApiClient.Guard {
+public final class SupervisorCheck implements ClientSettings.Guard {
     /** Paths whose changes are changes of Volumes, StorageUsers or the StorageCluster. */
     private static final Pattern RESOURCES =
             Pattern.compile("/storage/(volumes(/[^/?]+)?|(nodes|users)(/[^?]*)?)(\\?.*)?");

@@ -1,8 +1,6 @@
 package io.moorage.cli.commands;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
@@ -11,10 +9,13 @@ import io.moorage.cli.Units;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.protocol.ByteSize;
+import io.moorage.sdk.model.FileInfo;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -31,14 +32,10 @@ public final class BrowseCommands {
 
     private BrowseCommands() {}
 
-    private static boolean isDirectory(JsonNode entry) {
-        return entry.path("kind").asText().equals("directory");
-    }
-
     /** Visits a file, or everything in a directory. @throws Failure if there is neither */
     private static void visit(RemoteFiles files, RemotePath path, boolean recursive, RemoteFiles.Visitor visitor)
             throws IOException {
-        Optional<JsonNode> file = path.isDirectory() ? Optional.empty() : files.find(path);
+        Optional<FileInfo> file = path.isDirectory() ? Optional.empty() : files.find(path);
         if (file.isPresent()) {
             visitor.visit(file.get());
             return;
@@ -47,7 +44,7 @@ public final class BrowseCommands {
         files.forEach(path, recursive, entry -> {
             found[0] = true;
             // A directory that was created explicitly has an entry of its own.
-            if (!entry.path("key").asText().equals(path.directory().key())) {
+            if (!entry.key().equals(path.directory().key())) {
                 visitor.visit(entry);
             }
         });
@@ -89,7 +86,7 @@ public final class BrowseCommands {
             } else {
                 int prefixLength = recursive ? 0 : path.directory().key().length();
                 visit(files, path, recursive, entry -> {
-                    String key = entry.path("key").asText();
+                    String key = entry.key();
                     print(entry, key.length() > prefixLength ? key.substring(prefixLength) : key);
                 });
             }
@@ -97,29 +94,27 @@ public final class BrowseCommands {
         }
 
         private void listVolumes() throws IOException {
-            JsonNode volumes = session.client().get("/storage/volumes").path("items");
+            List<VolumeInfo> volumes = session.client().volumes().list();
             if (session.json()) {
                 session.printJson(volumes);
                 return;
             }
-            volumes.forEach(volume -> session.print(volume.path("name").asText() + ":"));
+            volumes.forEach(volume -> session.print(volume.name() + ":"));
             if (volumes.isEmpty()) {
                 session.info("No volumes yet. Create one: " + session.moorage() + " volume create NAME");
             }
         }
 
-        private void print(JsonNode entry, String name) {
+        private void print(FileInfo entry, String name) {
             if (!details) {
                 session.print(name);
                 return;
             }
-            String modified = entry.path("modifiedAt").asText("");
+            Instant modified = entry.modifiedAt();
             session.print(String.format(
                     "%10s  %-19s  %s",
-                    isDirectory(entry)
-                            ? "-"
-                            : ByteSize.format(entry.path("size").asLong()),
-                    modified.isEmpty() ? "-" : LocalTimes.FORMAT.format(Instant.parse(modified)),
+                    entry.isDirectory() ? "-" : ByteSize.format(entry.size()),
+                    modified == null ? "-" : LocalTimes.FORMAT.format(modified),
                     name));
         }
     }
@@ -135,46 +130,35 @@ public final class BrowseCommands {
             if (path.isVolume()) {
                 throw Failure.usage(path + " is a whole volume; see `moorage volume show " + path.volume() + "`");
             }
-            JsonNode entry = find(new RemoteFiles(session.client()), path);
+            FileInfo entry = find(new RemoteFiles(session.client()), path);
             if (session.json()) {
                 session.printJson(entry);
                 return ExitCode.DONE;
             }
-            Table table = new Table()
-                    .row("path", path.withKey(entry.path("key").asText()))
-                    .row("kind", entry.path("kind").asText());
-            if (!isDirectory(entry)) {
-                long size = entry.path("size").asLong();
+            Table table = new Table().row("path", path.withKey(entry.key())).row("kind", entry.kind());
+            if (!entry.isDirectory()) {
+                long size = entry.size();
                 table.row("size", size + " bytes" + (size < 1024 ? "" : " (" + ByteSize.format(size) + ")"))
-                        .row("type", entry.path("contentType").asText());
+                        .row("type", entry.contentType());
             }
-            if (entry.has("version")) {
-                table.row("version", entry.path("version").asText())
-                        .row("created", entry.path("createdAt").asText())
-                        .row("modified", entry.path("modifiedAt").asText());
+            if (entry.version() != 0) {
+                table.row("version", entry.version())
+                        .row("created", entry.createdAt())
+                        .row("modified", entry.modifiedAt());
             }
-            entry.path("digests")
-                    .properties()
-                    .forEach(digest ->
-                            table.row(digest.getKey(), digest.getValue().asText()));
-            entry.path("metadata")
-                    .properties()
-                    .forEach(item -> table.row(
-                            "metadata", item.getKey() + ": " + item.getValue().asText()));
+            entry.digests().entrySet().forEach(digest -> table.row(digest.getKey(), digest.getValue()));
+            entry.metadata().entrySet().forEach(item -> table.row("metadata", item.getKey() + ": " + item.getValue()));
             session.print(table);
             return ExitCode.DONE;
         }
 
-        private static JsonNode find(RemoteFiles files, RemotePath path) {
+        private static FileInfo find(RemoteFiles files, RemotePath path) {
             return files.find(path).or(() -> files.find(path.directory())).orElseGet(() -> {
                 if (!files.isDirectory(path)) {
                     throw RemoteFiles.notFound(path);
                 }
                 // The directory exists only because there is something in it.
-                return JsonNodeFactory.instance
-                        .objectNode()
-                        .put("key", path.directory().key())
-                        .put("kind", "directory");
+                return FileInfo.ofImpliedDirectory(path.directory().key());
             });
         }
     }
@@ -192,8 +176,8 @@ public final class BrowseCommands {
             long[] bytes = {0};
             long[] files = {0};
             visit(new RemoteFiles(session.client()), path, true, entry -> {
-                bytes[0] += entry.path("size").asLong();
-                files[0] += isDirectory(entry) ? 0 : 1;
+                bytes[0] += entry.size();
+                files[0] += entry.isDirectory() ? 0 : 1;
             });
             if (session.json()) {
                 session.printJson(new Result(path.toString(), bytes[0], files[0]));

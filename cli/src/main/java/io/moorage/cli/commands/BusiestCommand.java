@@ -1,13 +1,11 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Table;
 import io.moorage.protocol.ByteSize;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.model.BusiestNames;
 import java.io.IOException;
-import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
@@ -30,29 +28,29 @@ public final class BusiestCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException {
-        JsonNode busiest =
-                session.client().get("/storage/busiest?by=" + PercentCoding.encode(measure) + "&limit=" + limit);
+        BusiestNames busiest = session.client().cluster().busiest(measure, limit);
         if (session.json()) {
             session.printJson(busiest);
             return ExitCode.DONE;
         }
         Table table = new Table().row("KIND", "REQUESTS/S", "BYTES/S", "NAME");
-        for (String kind : List.of("volume", "user", "key")) {
-            for (JsonNode item : busiest.path(kind + "s")) {
-                table.row(
-                        kind,
-                        String.format(
-                                Locale.ROOT,
-                                "%.2f",
-                                item.path("requestsPerSecond").asDouble()),
-                        ByteSize.format(item.path("bytesPerSecond").asLong()),
-                        item.has("key")
-                                ? item.path("volume").asText() + ":"
-                                        + item.path("key").asText()
-                                : item.path("name").asText());
-            }
-        }
+        busiest.volumes().forEach(each -> add(table, "volume", each));
+        busiest.users().forEach(each -> add(table, "user", each));
+        busiest.keys()
+                .forEach(each -> add(
+                        table,
+                        "key",
+                        new BusiestNames.Named(
+                                each.volume() + ":" + each.key(), each.requestsPerSecond(), each.bytesPerSecond())));
         session.print(table);
         return ExitCode.DONE;
+    }
+
+    private static void add(Table table, String kind, BusiestNames.Named item) {
+        table.row(
+                kind,
+                String.format(Locale.ROOT, "%.2f", item.requestsPerSecond()),
+                ByteSize.format(item.bytesPerSecond()),
+                item.name());
     }
 }

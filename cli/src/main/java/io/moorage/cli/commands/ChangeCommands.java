@@ -1,16 +1,15 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.FilesClient;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.FileListing;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -23,8 +22,6 @@ public final class ChangeCommands {
 
     @Command(name = "rm", description = "Removes files, or directories with -r.")
     public static final class Rm extends CliCommand {
-        /** The server answers when the whole directory is removed. */
-        private static final Duration MAX_SILENCE = Duration.ofMinutes(30);
 
         @Parameters(arity = "1..*", paramLabel = "VOLUME:PATH", description = "files or directories to remove")
         private List<String> places;
@@ -44,7 +41,7 @@ public final class ChangeCommands {
             List<RemotePath> paths = places.stream().map(RemotePath::parse).toList();
             // Before anything is removed.
             paths.forEach(this::check);
-            ApiClient api = session.client();
+            MoorageApi api = session.client();
             long removed = 0;
             for (RemotePath path : paths) {
                 removed += remove(api, path);
@@ -70,31 +67,16 @@ public final class ChangeCommands {
         }
 
         /** @return the number of removed entries */
-        private long remove(ApiClient api, RemotePath path) {
-            long removed = path.isDirectory() ? 0 : removeFile(api, path);
+        private long remove(MoorageApi api, RemotePath path) {
+            long removed = !path.isDirectory() && path.files(api).delete(path.key()) ? 1 : 0;
             if (recursive && path.mayBeDirectory()) {
-                removed += api.delete(ApiRequest.of("DELETE", path.directory().url("recursive=true"))
-                                .maxSilence(MAX_SILENCE))
-                        .path("deleted")
-                        .asLong();
+                removed += path.files(api).deleteTree(path.directory().key());
             }
             if (removed == 0 && !force) {
                 boolean directory = !recursive && new RemoteFiles(api).isDirectory(path);
                 throw directory ? isDirectory(path) : RemoteFiles.notFound(path);
             }
             return removed;
-        }
-
-        private static long removeFile(ApiClient api, RemotePath path) {
-            try {
-                api.delete(ApiRequest.of("DELETE", path.url()));
-                return 1;
-            } catch (Failure e) {
-                if (e.problem().equals("not-found")) {
-                    return 0;
-                }
-                throw e;
-            }
         }
     }
 
@@ -166,7 +148,7 @@ public final class ChangeCommands {
             if (source.isVolume()) {
                 throw Failure.usage(source + " is a whole volume; name a file or directory in it");
             }
-            ApiClient api = session.client();
+            MoorageApi api = session.client();
             if (target.isDirectory()) {
                 target = target.child(source.name());
             }
@@ -177,26 +159,20 @@ public final class ChangeCommands {
                 source = source.directory();
                 target = target.directory();
             }
-            JsonNode answer = send(api, source, target);
+            FileListing.Transferred answer = new FileListing.Transferred(send(source.files(api), source, target));
             if (session.json()) {
                 session.printJson(answer);
             }
             return ExitCode.DONE;
         }
 
-        private JsonNode send(ApiClient api, RemotePath source, RemotePath target) {
+        private long send(FilesClient files, RemotePath source, RemotePath target) {
             try {
-                return api.send(ApiRequest.of(
-                                "POST",
-                                source.url(
-                                        "op=" + operation,
-                                        "overwrite=" + force,
-                                        "to=" + PercentCoding.encode(target.key())))
-                        .notIdempotent());
-            } catch (Failure e) {
-                throw e.problem().equals("precondition-failed")
-                        ? e.withMessage(target + " exists; add -f to replace it")
-                        : e;
+                return operation.equals("copy")
+                        ? files.copy(source.key(), target.key(), force)
+                        : files.move(source.key(), target.key(), force);
+            } catch (ApiException.ConditionFailed e) {
+                throw e.withMessage(target + " exists; add -f to replace it");
             }
         }
     }

@@ -1,17 +1,16 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
 import io.moorage.cli.files.RemotePath;
-import io.moorage.cli.rest.ApiClient.Answer;
-import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.PointInTime;
+import io.moorage.sdk.http.ApiClient.Answer;
+import io.moorage.sdk.model.NewVolume;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -38,19 +37,16 @@ final class CloneCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException {
-        Map<String, Object> body = settings.json();
-        body.put("name", name);
-        body.put("cloneFrom", cloneFrom());
-        Answer<JsonNode> answer = session.client()
-                .exchange(ApiRequest.of("POST", VolumeCommands.VOLUMES).json(body));
-        JsonNode volume = answer.body();
+        NewVolume body = NewVolume.named(name).withSettings(settings.changes()).clonedFrom(cloneFrom());
+        Answer<VolumeInfo> answer = session.client().volumes().create(body, VolumeCommands.WAIT);
+        VolumeInfo volume = answer.body();
         String progress = "";
-        while (isPending(volume) && !VolumeCommands.reason(volume).equals(progress)) {
+        while (volume.isPending() && !VolumeCommands.reason(volume).equals(progress)) {
             progress = VolumeCommands.reason(volume);
             session.info(progress);
-            volume = session.client().get(VolumeCommands.path(name) + "?wait=10s");
+            volume = session.client().volumes().await(name, VolumeCommands.WAIT);
         }
-        if (isPending(volume)) {
+        if (volume.isPending()) {
             session.printAnswer(
                     volume,
                     "volume " + name + " is not ready yet: " + progress + VolumeCommands.checkAgain(session, name));
@@ -60,24 +56,20 @@ final class CloneCommand extends CliCommand {
                 volume,
                 answer.status() == HttpURLConnection.HTTP_OK
                         ? "volume " + name + " exists already; it was cloned from " + source + " at "
-                                + volume.path("createdAt").asText()
+                                + volume.createdAt()
                         : "volume " + name + " is a clone of " + source + " with "
-                                + Units.count(volume.at("/usage/entries").asLong(), "entry", "entries"));
+                                + Units.count(volume.usage().entries(), "entry", "entries"));
         return ExitCode.DONE;
     }
 
-    private Map<String, String> cloneFrom() {
+    private NewVolume.Origin cloneFrom() {
         RemotePath from = RemotePath.parseVolumeOrPath(source, session);
         if (!from.isVolume()) {
             throw Failure.usage(
                     "'" + source + "' names a path, and only whole volumes can be cloned; leave the path out");
         }
-        return from.state().isEmpty()
-                ? Map.of("volume", from.volume())
-                : Map.of("volume", from.volume(), PointInTime.isTime(from.state()) ? "at" : "snapshot", from.state());
-    }
-
-    private static boolean isPending(JsonNode volume) {
-        return volume.at("/status/phase").asText().equals("Pending");
+        boolean isTime = PointInTime.isTime(from.state());
+        return new NewVolume.Origin(
+                from.volume(), from.state().isEmpty() || isTime ? null : from.state(), isTime ? from.state() : null);
     }
 }

@@ -1,8 +1,5 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.moorage.admin.control.ControlPlane.ManagedNode;
 import io.moorage.api.cluster.NodesApi;
 import io.moorage.api.config.ApiConfig;
@@ -11,14 +8,18 @@ import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.cli.process.ManagedProcess;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.cli.rest.Endpoint;
+import io.moorage.cli.rest.Clients;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.TlsIdentity;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.model.HealthReport;
+import io.moorage.sdk.model.NodeStatus;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,9 +56,10 @@ record ClusterReport(
         List<ProcessReport> nodes,
         List<ProcessReport> apiServers,
         ProcessReport supervisor,
-        List<JsonNode> volumes) {
+        List<VolumeInfo> volumes) {
 
-    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final HealthReport NO_REPORT =
+            new HealthReport("Unavailable", "", "", "", "", Map.of(), List.of(), List.of(), List.of());
     private static final Duration NODE_TIMEOUT = Duration.ofSeconds(2);
 
     /**
@@ -67,47 +69,35 @@ record ClusterReport(
      * @param state what a storage node reports (Ready, Full, Stopping, Unreachable); otherwise running, starting or stopped
      * @param node the storage node's report; missing if there is none
      */
-    record ProcessReport(String name, Long pid, String state, String address, JsonNode node) {
+    record ProcessReport(String name, Long pid, String state, String address, NodeStatus node) {
         /** Number of groups that the node leads. */
         long leads() {
-            long leads = 0;
-            for (JsonNode replica : node.path("replicas")) {
-                leads += replica.path("role").asText().equals("leader") ? 1 : 0;
-            }
-            return leads;
+            return replicas().filter(replica -> replica.role().equals("leader")).count();
         }
 
-        private long sum(String field) {
-            long sum = 0;
-            for (JsonNode replica : node.path("replicas")) {
-                sum += replica.path(field).asLong();
-            }
-            return sum;
+        private Stream<NodeStatus.Replica> replicas() {
+            return node == null ? Stream.empty() : node.replicas().stream();
         }
 
         long groups() {
-            return node.path("replicas").size();
+            return replicas().count();
         }
 
         /** Committed log entries that the node has not applied, in the group that is furthest behind. */
         long lag() {
-            long lag = 0;
-            for (JsonNode replica : node.path("replicas")) {
-                lag = Math.max(lag, replica.path("lag").asLong());
-            }
-            return lag;
+            return replicas().mapToLong(NodeStatus.Replica::lag).max().orElse(0);
         }
 
         long missingExtents() {
-            return sum("missingExtents");
+            return replicas().mapToLong(NodeStatus.Replica::missingExtents).sum();
         }
 
         long storedBytes() {
-            return sum("storedBytes");
+            return replicas().mapToLong(NodeStatus.Replica::storedBytes).sum();
         }
 
         boolean hasReport() {
-            return node.path("capacityBytes").asLong() > 0;
+            return node != null && node.capacityBytes() > 0;
         }
 
         Map<String, Object> json() {
@@ -122,10 +112,10 @@ record ClusterReport(
                 json.put("lag", lag());
                 json.put("missingExtents", missingExtents());
                 json.put("storedBytes", storedBytes());
-                json.put("freeBytes", node.path("freeBytes").asLong());
-                json.put("capacityBytes", node.path("capacityBytes").asLong());
-                json.put("cordoned", node.path("cordoned").asBoolean());
-                json.put("version", node.path("version").asText());
+                json.put("freeBytes", node.freeBytes());
+                json.put("capacityBytes", node.capacityBytes());
+                json.put("cordoned", node.cordoned());
+                json.put("version", node.version());
             }
             return json;
         }
@@ -133,111 +123,105 @@ record ClusterReport(
 
     /** Reports on the local cluster. @param moorage the command with the options that select it */
     static ClusterReport of(LocalCluster cluster, String moorage) throws IOException {
-        JsonNode health = MissingNode.getInstance();
+        HealthReport health = NO_REPORT;
         String reason = "";
         boolean anyRuns = cluster.isAnythingRunning();
         if (cluster.apiServer().isRunning()) {
             try {
-                health = health(new ApiClient(cluster.api(), Duration.ZERO, "see `moorage logs api`"));
-                reason = health.path("reason").asText();
-            } catch (Failure e) {
+                health = Clients.of(cluster.api(), Duration.ZERO, "see `moorage logs api`")
+                        .cluster()
+                        .health();
+                reason = health.reason();
+            } catch (Failure | ApiException e) {
                 reason = e.getMessage();
             }
         } else if (anyRuns) {
             reason = "the API server is not running; start it with `" + moorage + " up`";
         }
-        String status = anyRuns ? health.path("status").asText("Unavailable") : "Stopped";
+        String status = anyRuns ? health.status() : "Stopped";
         if (anyRuns && !cluster.supervisor().isRunning()) {
             // What the API server says about Kubernetes only follows from this.
             reason = SupervisorCheck.describe(moorage)
                     + (status.equals("Unavailable") && !reason.isEmpty() ? "; " + reason : "");
             status = status.equals("Ready") ? "Degraded" : status;
         }
-        Map<String, JsonNode> byName = new LinkedHashMap<>();
-        if (!health.isMissingNode()) {
-            health.path("nodes").forEach(node -> byName.put(node.path("name").asText(), node));
+        Map<String, NodeStatus> byName = new LinkedHashMap<>();
+        if (health != NO_REPORT) {
+            health.nodes().forEach(node -> byName.put(node.name(), node));
         } else if (anyRuns) {
             byName.putAll(askNodes(cluster));
         }
         List<ProcessReport> nodes = new ArrayList<>();
         for (ManagedProcess process : cluster.nodes()) {
-            nodes.add(process(cluster, process, byName.getOrDefault(process.name(), MissingNode.getInstance())));
+            nodes.add(process(cluster, process, byName.get(process.name())));
         }
         return new ClusterReport(
                 cluster.directory().toString(),
                 cluster.apiUrl(),
                 status,
                 reason,
-                health.path("rebalancing").asText(),
-                health.path("healing").asText(),
-                health.path("spaceWarning").asText(),
-                publicVolumes(health),
-                list(health.path("ruleWarnings")).stream().map(JsonNode::asText).toList(),
+                health.rebalancing(),
+                health.healing(),
+                health.spaceWarning(),
+                health.publicVolumes(),
+                health.ruleWarnings(),
                 nodes,
                 apiServers(cluster),
-                process(cluster, cluster.supervisor(), MissingNode.getInstance()),
-                list(health.path("volumes")));
+                process(cluster, cluster.supervisor(), null),
+                health.volumes());
     }
 
     /** Reports on a remote cluster. @throws Failure if its API server does not answer */
-    static ClusterReport of(ApiClient api) {
-        JsonNode health = health(api);
-        List<ProcessReport> nodes = list(health.path("nodes")).stream()
-                .map(node -> new ProcessReport(
-                        node.path("name").asText(),
-                        null,
-                        node.path("state").asText(),
-                        node.path("address").asText(),
-                        node))
+    static ClusterReport of(MoorageApi api) {
+        HealthReport health = api.cluster().health();
+        List<ProcessReport> nodes = health.nodes().stream()
+                .map(node -> new ProcessReport(node.name(), null, node.state(), node.address(), node))
                 .toList();
         return new ClusterReport(
                 null,
-                api.base(),
-                health.path("status").asText(),
-                health.path("reason").asText(),
-                health.path("rebalancing").asText(),
-                health.path("healing").asText(),
-                health.path("spaceWarning").asText(),
-                publicVolumes(health),
-                list(health.path("ruleWarnings")).stream().map(JsonNode::asText).toList(),
+                api.http().url(),
+                health.status(),
+                health.reason(),
+                health.rebalancing(),
+                health.healing(),
+                health.spaceWarning(),
+                health.publicVolumes(),
+                health.ruleWarnings(),
                 nodes,
                 List.of(),
                 null,
-                list(health.path("volumes")));
+                health.volumes());
     }
 
     private static List<ProcessReport> apiServers(LocalCluster cluster) throws IOException {
         // The first one has been asked for the health of the cluster already.
-        List<ProcessReport> servers =
-                new ArrayList<>(List.of(process(cluster, cluster.apiServer(), MissingNode.getInstance())));
+        List<ProcessReport> servers = new ArrayList<>(List.of(process(cluster, cluster.apiServer(), null)));
         int count = !cluster.isOneProcess() && cluster.supervisor().isRunning()
                 ? new LocalClusterClient(cluster).apiServers()
                 : 1;
         for (int ordinal = 1; ordinal < count; ordinal++) {
             ManagedProcess server = cluster.apiServer(ordinal);
             String state = server.isRunning() && isReady(cluster.api(server)) ? "running" : "starting";
-            servers.add(process(cluster, server, JSON.createObjectNode().put("state", state)));
+            servers.add(process(cluster, server, state, null));
         }
         return servers;
     }
 
     private static boolean isReady(Endpoint server) {
         try {
-            new ApiClient(server, Duration.ZERO, "")
-                    .send(ApiRequest.of("GET", "/storage/health/ready").maxSilence(NODE_TIMEOUT));
+            Clients.of(server, Duration.ZERO, "")
+                    .cluster()
+                    .probing(NODE_TIMEOUT)
+                    .awaitReady();
             return true;
-        } catch (Failure e) {
+        } catch (Failure | ApiException e) {
             return false;
         }
     }
 
-    private static JsonNode health(ApiClient api) {
-        return api.get("/storage/health");
-    }
-
     /** Asks with the certificate of the API server, which the owner of the cluster can read. */
-    private static Map<String, JsonNode> askNodes(LocalCluster cluster) throws IOException {
-        Map<String, JsonNode> byName = new LinkedHashMap<>();
+    private static Map<String, NodeStatus> askNodes(LocalCluster cluster) throws IOException {
+        Map<String, NodeStatus> byName = new LinkedHashMap<>();
         List<String> addresses = cluster.nodeAddresses();
         Path config = cluster.configFile(cluster.apiServer());
         if (addresses.isEmpty() || !Files.exists(config)) {
@@ -248,8 +232,7 @@ record ClusterReport(
             for (NodeReport view : client.admin().describe(NODE_TIMEOUT)) {
                 view.info()
                         .ifPresent(info -> byName.put(
-                                info.getName(),
-                                JSON.valueToTree(NodesApi.json(new ManagedNode(info.getName(), false, "none", view)))));
+                                info.getName(), NodesApi.json(new ManagedNode(info.getName(), false, "none", view))));
             }
         } catch (ConfigException e) {
             throw new IOException("the storage nodes cannot be asked: " + e.getMessage(), e);
@@ -263,30 +246,20 @@ record ClusterReport(
         return directory == null ? null : TlsIdentity.open(Path.of(directory));
     }
 
-    private static ProcessReport process(LocalCluster cluster, ManagedProcess process, JsonNode node)
+    private static ProcessReport process(LocalCluster cluster, ManagedProcess process, NodeStatus node)
+            throws IOException {
+        return process(cluster, process, node == null ? "running" : node.state(), node);
+    }
+
+    private static ProcessReport process(LocalCluster cluster, ManagedProcess process, String state, NodeStatus node)
             throws IOException {
         var pid = process.pid();
-        String state = node.path("state").asText("running");
         return new ProcessReport(
                 process.name(),
                 pid.isPresent() ? Long.valueOf(pid.getAsLong()) : null,
                 pid.isPresent() ? state : "stopped",
                 cluster.address(process),
-                pid.isPresent() ? node : MissingNode.getInstance());
-    }
-
-    private static Map<String, String> publicVolumes(JsonNode health) {
-        Map<String, String> byName = new LinkedHashMap<>();
-        health.path("publicVolumes")
-                .properties()
-                .forEach(volume -> byName.put(volume.getKey(), volume.getValue().asText()));
-        return byName;
-    }
-
-    private static List<JsonNode> list(JsonNode array) {
-        List<JsonNode> list = new ArrayList<>();
-        array.forEach(list::add);
-        return list;
+                pid.isPresent() ? node : null);
     }
 
     boolean isAvailable() {
@@ -301,9 +274,7 @@ record ClusterReport(
                         .allMatch(node -> node.state().equals("Ready")
                                 && node.missingExtents() == 0
                                 && node.lag() <= ReplicaHealth.UP_TO_DATE.maxLag())
-                && volumes.stream()
-                        .allMatch(volume ->
-                                volume.path("status").path("phase").asText().equals("Ready"));
+                && volumes.stream().allMatch(volume -> volume.status().phase().equals("Ready"));
     }
 
     /** The local processes other than storage nodes. */

@@ -1,10 +1,9 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.model.ServerSettings;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -31,16 +30,13 @@ public final class ConsoleCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException, InterruptedException {
-        ApiClient client = session.client();
-        JsonNode answer = client.send(ApiRequest.of("POST", "/console/links"));
-        SignInLink link = new SignInLink(
-                client.base() + answer.path("path").asText(),
-                answer.path("user").asText(),
-                answer.path("validSeconds").asLong());
+        MoorageApi client = session.client();
+        ServerSettings.ConsoleLink answer = client.cluster().consoleLink();
+        SignInLink link = new SignInLink(client.http().url() + answer.path(), answer.user(), answer.validSeconds());
         if (session.json()) {
             session.printJson(link);
         } else if (!print && open(link.url())) {
-            session.info("Opened " + client.base() + "/console/ as " + link.user());
+            session.info("Opened " + client.http().url() + "/console/ as " + link.user());
         } else {
             session.info("Open this link within " + link.validSeconds() / 60 + " minutes. It signs in as " + link.user()
                     + ", once:");

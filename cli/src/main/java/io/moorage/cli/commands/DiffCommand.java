@@ -2,18 +2,19 @@ package io.moorage.cli.commands;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.TerminalText;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.StateNames;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.model.StateDifference;
 import java.io.IOException;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -58,25 +59,24 @@ public final class DiffCommand extends CliCommand {
         RemotePath first = SnapshotCommands.parseEarlier(place, session);
         RemotePath second =
                 new RemotePath(first.volume(), StateNames.of(session).resolve(first.volume(), to), first.key());
-        ApiClient api = session.client();
+        MoorageApi api = session.client();
         RemoteFiles files = new RemoteFiles(api);
         boolean isFile = !first.isDirectory()
                 && files.find(first).or(() -> files.find(second)).isPresent();
         if (!isFile && !files.isDirectory(first) && !files.isDirectory(second)) {
             throw RemoteFiles.notFound(first);
         }
-        String url = first.volumeUrl() + "/difference?from=" + PercentCoding.encode(first.state()) + "&to="
-                + PercentCoding.encode(second.state()) + "&path="
-                + PercentCoding.encode((isFile ? first : first.directory()).key());
+        Stream<StateDifference.Item> items = api.snapshots(first.volume())
+                .difference(first.state(), second.state(), (isFile ? first : first.directory()).key());
         if (session.json()) {
             try (JsonGenerator json = session.jsonStream()) {
                 json.writeStartArray();
-                compare(api, url, json::writePOJO);
+                compare(items.iterator(), json::writePOJO);
                 json.writeEndArray();
             }
             session.print("");
         } else {
-            compare(api, url, line -> session.printVerbatim(format(line)));
+            compare(items.iterator(), line -> session.printVerbatim(format(line)));
         }
         return ExitCode.DONE;
     }
@@ -93,21 +93,15 @@ public final class DiffCommand extends CliCommand {
         return TerminalText.escape(key).replace("->", "-\\u003e");
     }
 
-    private void compare(ApiClient api, String url, Output output) throws IOException {
-        String after = "";
-        do {
-            JsonNode page = api.get(url + "&startAfter=" + PercentCoding.encode(after));
-            for (JsonNode item : page.path("items")) {
-                Line line =
-                        new Line(item.path("change").asText(), item.path("key").asText(), null);
-                Line complete =
-                        item.has("contentId") ? pair(item.path("contentId").asText(), line) : line;
-                if (complete != null) {
-                    output.print(complete);
-                }
+    private void compare(Iterator<StateDifference.Item> items, Output output) throws IOException {
+        while (items.hasNext()) {
+            StateDifference.Item item = items.next();
+            Line line = new Line(item.change(), item.key(), null);
+            Line complete = item.contentId() == null ? line : pair(item.contentId(), line);
+            if (complete != null) {
+                output.print(complete);
             }
-            after = page.path("next").asText();
-        } while (!after.isEmpty());
+        }
         for (Line line : unpaired.values()) {
             output.print(line);
         }

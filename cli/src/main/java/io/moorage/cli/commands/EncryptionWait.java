@@ -1,17 +1,17 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.Comparators;
 import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
 import io.moorage.cli.commands.ProgressWait.State;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.ClusterClient;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -47,29 +47,32 @@ final class EncryptionWait {
     }
 
     /** Returns the volume once its field "encryption" is ready and meets {@code isWanted}. */
-    JsonNode await(JsonNode first, Predicate<JsonNode> isWanted) throws IOException {
-        ApiClient client = session.client();
-        ApiClient jobs = client.withoutRetries();
+    VolumeInfo await(VolumeInfo first, Predicate<VolumeInfo.Encryption> isWanted) throws IOException {
+        MoorageApi client = session.client();
+        ClusterClient jobs = client.cluster().probing(JOB_TIMEOUT);
         return ProgressWait.await(
                 session,
                 "volume " + name + " is not encrypted as requested",
                 VolumeCommands.checkAgain(session, name),
                 first,
-                () -> client.get(VolumeCommands.path(name)),
+                () -> client.volumes().get(name),
                 volume -> assess(volume, isWanted, jobs));
     }
 
-    private State assess(JsonNode volume, Predicate<JsonNode> isWanted, ApiClient jobs) {
-        JsonNode encryption = volume.path("encryption");
-        boolean isDone = encryption.path("ready").asBoolean() && isWanted.test(encryption);
-        String message = encryption.path("message").asText("the operator has not reported yet");
-        String reason = encryption.path("reason").asText();
+    private State assess(VolumeInfo volume, Predicate<VolumeInfo.Encryption> isWanted, ClusterClient jobs) {
+        VolumeInfo.Encryption encryption = Objects.requireNonNullElse(
+                volume.encryption(),
+                new VolumeInfo.Encryption(null, 0, false, "", "the operator has not reported yet"));
+        boolean isDone = encryption.ready() && isWanted.test(encryption);
+        String message = encryption.message();
+        String reason = encryption.reason();
         if (OBSTACLES.contains(reason)) {
             return new State(isDone, message, Comparators.min(timeout, OBSTACLE_PATIENCE), ExitCode.CONFLICT);
         }
         String problem = VolumeCommands.reason(volume);
         boolean isWorking = !reason.isEmpty()
-                && !volume.at("/status/replicas").findValuesAsText("state").contains("unreachable");
+                && volume.status().replicas().stream()
+                        .noneMatch(replica -> replica.state().equals("unreachable"));
         return new State(
                 isDone,
                 problem.isEmpty() ? message : message + "; " + problem,
@@ -79,17 +82,16 @@ final class EncryptionWait {
     }
 
     /** The job only adds figures to the output, so no failure to read it ends the wait. */
-    private Optional<ListedJob> findJob(ApiClient client, @Nullable String kind) {
+    private Optional<ListedJob> findJob(ClusterClient client, @Nullable String kind) {
         if (kind == null || !mayListJobs) {
             return Optional.empty();
         }
-        String path = ListedJob.PATH + "?volume=" + PercentCoding.encode(name) + "&kind=" + kind;
+
         try {
-            return ListedJob.allOf(client.send(ApiRequest.of("GET", path).maxSilence(JOB_TIMEOUT))).stream()
-                    .findFirst();
-        } catch (Failure e) {
+            return ListedJob.allOf(client.jobs(name, kind, false)).stream().findFirst();
+        } catch (ApiException e) {
             // An older server or a missing right stays so, and each refusal would be a line in the audit log.
-            mayListJobs = e.exitCode() == ExitCode.UNAVAILABLE;
+            mayListJobs = e instanceof ApiException.Unavailable;
             return Optional.empty();
         }
     }

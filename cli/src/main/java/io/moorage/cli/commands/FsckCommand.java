@@ -1,12 +1,10 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.model.CheckReport;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -31,42 +29,39 @@ public final class FsckCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException {
-        JsonNode result = session.client()
-                .send(ApiRequest.of(
-                        "POST", "/storage/volumes/" + PercentCoding.encodePath(volume) + "/check?repair=" + repair));
-        long lost = result.path("lostExtents").asLong();
-        long leftOver = result.path("leftOverExtents").asLong();
+        CheckReport result = session.client().volumes().check(volume, repair);
+        long lost = result.lostExtents();
+        long leftOver = result.leftOverExtents();
         if (session.json()) {
             session.printJson(result);
         } else {
-            session.info("checked " + Units.count(result.path("entries").asLong(), "entry", "entries") + ", "
-                    + Units.count(
-                            result.path("noncurrentVersions").asLong(), "noncurrent version", "noncurrent versions")
-                    + " and " + Units.count(result.path("extents").asLong(), "extent", "extents") + ", "
-                    + result.path("extentsInOtherGroups").asLong() + " of them in other groups than the volume's own");
-            if (result.path("coldExtents").asLong() > 0) {
-                session.info("looked for the objects of "
-                        + Units.count(result.path("coldExtents").asLong(), "extent", "extents") + " in cold stores");
+            session.info("checked " + Units.count(result.entries(), "entry", "entries") + ", "
+                    + Units.count(result.noncurrentVersions(), "noncurrent version", "noncurrent versions")
+                    + " and " + Units.count(result.extents(), "extent", "extents") + ", "
+                    + result.extentsInOtherGroups() + " of them in other groups than the volume's own");
+            if (result.coldExtents() > 0) {
+                session.info("looked for the objects of " + Units.count(result.coldExtents(), "extent", "extents")
+                        + " in cold stores");
             }
-            long misfits = result.path("misfits").asLong();
+            long misfits = result.misfits();
             if (misfits > 0) {
                 session.info("mounts do not show " + Units.count(misfits, "key", "keys")
                         + ", whose names do not fit into a tree; rename them with `moorage mv`:");
-                result.path("misfitKeys").forEach(key -> session.info("  " + key.asText()));
+                result.misfitKeys().forEach(key -> session.info("  " + key));
             }
-            result.path("faults").forEach(fault -> session.info("fault: " + fault.asText()));
-            result.path("unreadableKeys").forEach(key -> session.info("cannot be read: " + key.asText()));
+            result.faults().forEach(fault -> session.info("fault: " + fault));
+            result.unreadableKeys().forEach(key -> session.info("cannot be read: " + key));
             report(lost, "not held any more by the group that stores them");
             report(leftOver, "held for more than a day, and nothing refers to them");
         }
-        if (!result.path("unreadableKeys").isEmpty()) {
+        if (!result.unreadableKeys().isEmpty()) {
             throw Failure.of(
                     ExitCode.CONFLICT,
                     "volume " + volume
                             + " has files that cannot be read; bring back the disks of its storage nodes, or restore the files from a backup");
         }
-        boolean isMended = repair && result.path("faults").isEmpty();
-        if (lost + leftOver > 0 && !isMended || !result.path("faults").isEmpty()) {
+        boolean isMended = repair && result.faults().isEmpty();
+        if (lost + leftOver > 0 && !isMended || !result.faults().isEmpty()) {
             throw Failure.of(
                     ExitCode.CONFLICT,
                     "volume " + volume + " has differences"

@@ -8,7 +8,7 @@ import io.moorage.cli.files.Progress;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.Transfers;
-import io.moorage.cli.rest.ApiClient;
+import io.moorage.sdk.MoorageApi;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,7 +49,7 @@ public final class GetCommand extends CliCommand {
     protected ExitCode run() throws IOException {
         RemotePath from = RemotePath.parseSource(source, session);
         options.check();
-        ApiClient api = session.client();
+        MoorageApi api = session.client();
         if (target.equals("-")) {
             Download download = new Download(api, new Progress(session.console(), "get", false), options.verify);
             download.toStream(from, download.find(from), session.console().bytes());

@@ -1,8 +1,10 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.base.Strings;
 import io.moorage.cli.Session;
+import io.moorage.sdk.model.JobInfo;
+import io.moorage.sdk.model.Wire;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -31,7 +33,7 @@ final class JobChanges {
     }
 
     /** Prints what differs from the former answers of GET /storage/jobs. */
-    void print(JsonNode answer) {
+    void print(JobInfo.Listing answer) {
         if (!outage.isEmpty()) {
             outage = "";
             session.warn("the mover answers again");
@@ -39,20 +41,30 @@ final class JobChanges {
         Instant now = clock.instant();
         Map<String, Printed> next = new LinkedHashMap<>();
         for (ListedJob job : ListedJob.allOf(answer)) {
-            Printed last = printed.get(job.text("id"));
+            Printed last = printed.get(job.json().id());
             if (last == null || isDue(last, job, now)) {
                 print(job, now);
                 last = new Printed(job, now);
             }
-            next.put(job.text("id"), last);
+            next.put(job.json().id(), last);
         }
         printed.forEach((id, last) -> {
             if (!next.containsKey(id)) {
-                ObjectNode gone = last.job().json().deepCopy();
-                print(new ListedJob(gone.retain("id", "kind", "volume").put("state", GONE)), now);
+                printGone(last.job(), now);
             }
         });
         printed = next;
+    }
+
+    private void printGone(ListedJob job, Instant now) {
+        if (session.json()) {
+            ObjectNode json = Wire.JSON.valueToTree(job.json());
+            session.printVerbatim(
+                    json.retain("id", "kind", "volume").put("state", GONE).toString());
+        } else {
+            session.printFields(List.of(
+                    now.truncatedTo(ChronoUnit.SECONDS).toString(), job.json().id(), job.volume(), GONE, "", "", ""));
+        }
     }
 
     private static boolean isDue(Printed last, ListedJob job, Instant now) {
@@ -61,23 +73,27 @@ final class JobChanges {
     }
 
     private static List<String> words(ListedJob job) {
-        return Stream.of("state", "what", "waitsFor", "lastError")
-                .map(job::text)
+        return Stream.of(
+                        job.json().state(),
+                        job.json().what(),
+                        job.json().waitsFor(),
+                        job.json().lastError())
+                .map(Strings::nullToEmpty)
                 .map(ProgressLine::withoutNumbers)
                 .toList();
     }
 
     private void print(ListedJob job, Instant now) {
         if (session.json()) {
-            session.printVerbatim(job.json().toString());
+            session.printVerbatim(Wire.JSON.valueToTree(job.json()).toString());
         } else {
             session.printFields(List.of(
                     now.truncatedTo(ChronoUnit.SECONDS).toString(),
-                    job.text("id"),
-                    job.text("volume"),
-                    job.text("state"),
+                    job.json().id(),
+                    job.volume(),
+                    job.json().state(),
                     job.progress(),
-                    job.text("what"),
+                    job.json().what(),
                     job.obstacle().orElse("")));
         }
     }

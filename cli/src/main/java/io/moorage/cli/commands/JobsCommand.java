@@ -1,6 +1,5 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.admin.jobs.JobKindLabels;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.Console;
@@ -8,9 +7,10 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Table;
 import io.moorage.cli.TerminalText;
-import io.moorage.cli.rest.ApiClient;
 import io.moorage.protocol.ByteSize;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.JobInfo;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -61,54 +61,54 @@ public final class JobsCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException, InterruptedException {
-        String path = ListedJob.PATH + "?all=" + all + filter("volume", volume) + filter("kind", kind);
+        checkFilter("volume", volume);
+        checkFilter("kind", kind);
         if (watch) {
-            watch(session.client().withoutRetries(), path);
+            watch(session.client().retryingFor(Duration.ZERO));
         } else if (session.json()) {
-            session.printJson(read(session.client(), path));
+            session.printJson(read(session.client()));
         } else {
-            lines(read(session.client(), path)).forEach(session::printVerbatim);
+            lines(read(session.client())).forEach(session::printVerbatim);
         }
         return ExitCode.DONE;
     }
 
-    private static String filter(String name, @Nullable String value) {
+    private static void checkFilter(String name, @Nullable String value) {
         if ("".equals(value)) {
             throw Failure.usage("--" + name + " is empty; name a " + name + ", or omit the option");
         }
-        return value == null ? "" : "&" + name + "=" + PercentCoding.encode(value);
     }
 
-    private static JsonNode read(ApiClient client, String path) {
+    private JobInfo.Listing read(MoorageApi client) {
         try {
-            return client.get(path);
-        } catch (Failure e) {
-            throw e.problem().equals("not-found")
+            return client.cluster().jobs(volume, kind, all);
+        } catch (ApiException e) {
+            throw e.code().equals("not-found")
                     ? e.withMessage(
-                            client.base()
+                            client.http().url()
                                     + " does not list jobs; upgrade the cluster, or name its port for administration with --api")
                     : e;
         }
     }
 
     /** Ends only with an exception. */
-    private void watch(ApiClient client, String path) throws IOException, InterruptedException {
+    private void watch(MoorageApi client) throws IOException, InterruptedException {
         Optional<Console.Screen> screen = session.console().screen().filter(any -> !session.json());
         JobChanges changes = new JobChanges(session, InstantSource.system());
         for (boolean isFirst = true; ; isFirst = false) {
             try {
-                JsonNode answer = read(client, path);
+                JobInfo.Listing answer = read(client);
                 if (screen.isPresent()) {
                     redraw(screen.get(), lines(answer));
                 } else {
-                    if (isFirst && answer.path("items").isEmpty()) {
+                    if (isFirst && answer.items().isEmpty()) {
                         session.info(emptyState());
                     }
                     changes.print(answer);
                 }
-            } catch (Failure e) {
+            } catch (ApiException e) {
                 // A first failure that no server has sent means a wrong address, which waiting does not mend.
-                if (e.exitCode() != ExitCode.UNAVAILABLE
+                if (!(e instanceof ApiException.Unavailable)
                         || (isFirst && e.requestId().isEmpty())) {
                     throw e;
                 }
@@ -139,14 +139,14 @@ public final class JobsCommand extends CliCommand {
     }
 
     /** Returns the list for people, escaped. */
-    private List<String> lines(JsonNode answer) {
+    private List<String> lines(JobInfo.Listing answer) {
         List<ListedJob> jobs = ListedJob.allOf(answer);
         List<String> lines = new ArrayList<>(jobs.isEmpty() ? List.of(TerminalText.escape(emptyState())) : table(jobs));
-        long omitted = answer.path("total").asLong() - jobs.size();
+        int omitted = answer.total() - jobs.size();
         if (omitted > 0) {
             lines.add("and " + omitted + " more; --volume or --kind shows them");
         }
-        long budget = answer.path("budgetBytesPerSecond").asLong();
+        long budget = answer.budgetBytesPerSecond();
         lines.add("");
         lines.add(
                 budget == 0
@@ -159,18 +159,18 @@ public final class JobsCommand extends CliCommand {
         Table table = new Table().row("KIND", "VOLUME", "STATE", "PROGRESS", "WHAT");
         for (ListedJob job : jobs) {
             table.row(
-                    job.text("kind"),
-                    orDash(job.text("volume")),
-                    job.text("state"),
+                    job.json().kind(),
+                    orDash(job.volume()),
+                    job.json().state(),
                     orDash(job.progress()),
-                    job.text("what"));
+                    job.json().what());
         }
         Iterator<String> rows = table.toString().lines().iterator();
         List<String> lines = new ArrayList<>(List.of(rows.next()));
         for (ListedJob job : jobs) {
             lines.add(rows.next());
-            if (!job.text("why").isEmpty()) {
-                lines.add("  why: " + TerminalText.escape(job.text("why")));
+            if (!job.json().why().isEmpty()) {
+                lines.add("  why: " + TerminalText.escape(job.json().why()));
             }
             job.obstacle().ifPresent(obstacle -> lines.add("  " + TerminalText.escape(obstacle)));
         }

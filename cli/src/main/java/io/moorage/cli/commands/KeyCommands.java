@@ -1,19 +1,25 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
 import io.moorage.cli.cluster.LocalClusterClient;
-import io.moorage.cli.rest.ApiRequest;
+import io.moorage.sdk.VolumesClient;
+import io.moorage.sdk.http.ApiClient.Answer;
+import io.moorage.sdk.model.NodeStatus;
+import io.moorage.sdk.model.VolumeChanges;
+import io.moorage.sdk.model.VolumeChangesBuilder;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -59,16 +65,19 @@ final class KeyCommands {
         WrappingKeySecret.createdIfMissing(session, name).create();
     }
 
-    private static JsonNode encryptedVolume(Session session, String name) throws IOException {
-        JsonNode volume = session.client().get(VolumeCommands.path(name));
-        if (!volume.has("encryption")) {
+    private static VolumeInfo encryptedVolume(Session session, String name) throws IOException {
+        VolumeInfo volume = session.client().volumes().get(name);
+        if (volume.encryption() == null) {
             throw Failure.of(ExitCode.CONFLICT, "volume " + name + " is not encrypted, so it has no key");
         }
         return volume;
     }
 
-    private static ApiRequest change(String name, Map<String, Object> encryption) {
-        return ApiRequest.of("PATCH", VolumeCommands.path(name) + "?wait=0s").json(Map.of("encryption", encryption));
+    private static Function<VolumesClient, Answer<VolumeInfo>> change(String name, String secret, Integer generation) {
+        VolumeChanges changes = VolumeChangesBuilder.builder()
+                .encryption(new VolumeChanges.KeyChoice(secret, generation))
+                .build();
+        return volumes -> volumes.update(name, changes, Duration.ZERO);
     }
 
     /** A command that changes the encryption of a volume. */
@@ -81,18 +90,17 @@ final class KeyCommands {
          *
          * @param isWanted tells the requested state of the encryption from the one before
          */
-        final ExitCode finish(JsonNode accepted, Predicate<JsonNode> isWanted) throws IOException {
-            String name = accepted.path("name").asText();
+        final ExitCode finish(VolumeInfo accepted, Predicate<VolumeInfo.Encryption> isWanted) throws IOException {
+            String name = accepted.name();
             if (!wait.isWanted()) {
                 session.printAnswer(
                         accepted,
                         "the change of volume " + name + " is recorded" + VolumeCommands.checkAgain(session, name));
                 return ExitCode.DONE;
             }
-            JsonNode volume = new EncryptionWait(session, name, timeout()).await(accepted, isWanted);
+            VolumeInfo volume = new EncryptionWait(session, name, timeout()).await(accepted, isWanted);
             session.printAnswer(
-                    volume,
-                    "volume " + name + ": " + volume.at("/encryption/message").asText());
+                    volume, "volume " + name + ": " + volume.encryption().message());
             return ExitCode.DONE;
         }
     }
@@ -112,12 +120,10 @@ final class KeyCommands {
 
         @Override
         protected ExitCode run() throws IOException {
-            JsonNode volume = session.client().get(VolumeCommands.path(name));
-            if (volume.has("encryption")) {
-                JsonNode present = volume.path("encryption");
-                if (present.path("ready").asBoolean()
-                        || secret != null
-                                && !secret.equals(present.path("keySecret").textValue())) {
+            VolumeInfo volume = session.client().volumes().get(name);
+            if (volume.encryption() != null) {
+                VolumeInfo.Encryption present = volume.encryption();
+                if (present.ready() || secret != null && !secret.equals(present.keySecret())) {
                     throw Failure.of(
                             ExitCode.CONFLICT,
                             "volume " + name + " has a key already; `" + session.moorage() + " volume rotate-key "
@@ -127,8 +133,7 @@ final class KeyCommands {
                 return finish(volume, state -> true);
             }
             WrappingKeySecret key = choose(session, name, secret);
-            return finish(
-                    key.send(change(name, Map.of("keySecret", key.name()))).body(), state -> true);
+            return finish(key.send(change(name, key.name(), null)).body(), state -> true);
         }
     }
 
@@ -148,20 +153,18 @@ final class KeyCommands {
 
         @Override
         protected ExitCode run() throws IOException {
-            int generation = encryptedVolume(session, name)
-                    .at("/encryption/keyGeneration")
-                    .asInt();
+            int generation = encryptedVolume(session, name).encryption().keyGeneration();
             if (secret == null) {
                 return finish(
-                        session.client().send(change(name, Map.of("keyGeneration", generation + 1))),
-                        state -> state.path("keyGeneration").asInt() > generation);
+                        change(name, null, generation + 1)
+                                .apply(session.client().volumes())
+                                .body(),
+                        state -> state.keyGeneration() > generation);
             }
             WrappingKeySecret key = session.remoteApi().isEmpty()
                     ? WrappingKeySecret.createdIfMissing(session, secret)
                     : WrappingKeySecret.existing(session, secret);
-            return finish(
-                    key.send(change(name, Map.of("keySecret", secret))).body(),
-                    state -> secret.equals(state.path("keySecret").textValue()));
+            return finish(key.send(change(name, secret, null)).body(), state -> secret.equals(state.keySecret()));
         }
     }
 
@@ -180,8 +183,8 @@ final class KeyCommands {
         protected ExitCode run() throws IOException {
             LocalClusterClient cluster =
                     WrappingKeySecret.localCluster(session, "use `volume rm --force`, and delete the key with kubectl");
-            JsonNode volume = encryptedVolume(session, name);
-            String secret = volume.at("/encryption/keySecret").textValue();
+            VolumeInfo volume = encryptedVolume(session, name);
+            String secret = volume.encryption().keySecret();
             if (secret == null) {
                 throw Failure.of(
                         ExitCode.CONFLICT,
@@ -200,7 +203,7 @@ final class KeyCommands {
             // The answers may have taken long.
             checkIsOnlyUser(volume, secret);
             // The volume first, because Object Lock may forbid its deletion.
-            session.client().delete(ApiRequest.of("DELETE", VolumeCommands.path(name) + "?force=true"));
+            session.client().volumes().delete(name, true);
             if (cluster.find(WrappingKeySecret.resource(secret)).isPresent()) {
                 cluster.delete(WrappingKeySecret.resource(secret));
             }
@@ -210,23 +213,24 @@ final class KeyCommands {
             return ExitCode.DONE;
         }
 
-        private void checkIsOnlyUser(JsonNode volume, String secret) throws IOException {
-            if (!session.client().get("/storage/nodes").findValuesAsText("error").stream()
+        private void checkIsOnlyUser(VolumeInfo volume, String secret) throws IOException {
+            if (!session.client().cluster().nodes().stream()
+                    .map(NodeStatus::error)
                     .allMatch(String::isEmpty)) {
                 throw Failure.of(
                         ExitCode.UNAVAILABLE,
                         "a storage node does not answer, and may have other data that needs this key; start it first");
             }
-            for (String query : List.of("", "?deleted=true")) {
-                for (JsonNode other :
-                        session.client().get(VolumeCommands.VOLUMES + query).path("items")) {
-                    boolean sharesKey = volume.hasNonNull("group")
-                                    && other.path("group").equals(volume.path("group"))
-                            || secret.equals(other.at("/encryption/keySecret").textValue());
-                    if (sharesKey && !other.path("name").asText().equals(name)) {
+            VolumesClient volumes = session.client().volumes();
+            for (List<VolumeInfo> some : List.of(volumes.list(), volumes.listDeleted())) {
+                for (VolumeInfo other : some) {
+                    boolean sharesKey = volume.group() != null && volume.group().equals(other.group())
+                            || other.encryption() != null
+                                    && secret.equals(other.encryption().keySecret());
+                    if (sharesKey && !other.name().equals(name)) {
                         throw Failure.of(
                                 ExitCode.CONFLICT,
-                                "volume " + other.path("name").asText() + " needs the key in Secret " + secret
+                                "volume " + other.name() + " needs the key in Secret " + secret
                                         + " too; delete it first with `volume rm --force`");
                     }
                 }

@@ -1,28 +1,31 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.base.Strings;
+import com.google.common.primitives.Longs;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
 import io.moorage.cli.TerminalText;
 import io.moorage.cli.files.RemotePath;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.cli.rest.RequestBody;
-import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.config.UserText;
+import io.moorage.sdk.ChangeWatch;
+import io.moorage.sdk.KeysClient;
+import io.moorage.sdk.model.ChangeEvent;
+import io.moorage.sdk.model.KeyComparison;
+import io.moorage.sdk.model.KeyEntry;
+import io.moorage.sdk.model.KeyTransaction;
+import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.model.WithValue;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -49,11 +52,18 @@ public final class KvCommands extends CliCommand.Group {
     private static final String BASE64_PREFIX = "base64:";
     private static final int MAX_TRANSACTION_BYTES = 6 << 20;
     private static final int KEYS_PER_PAGE = 1000;
-    private static final int CHANGES_PER_PAGE = 500;
 
     /** Parses VOLUME:KEY. */
     static RemotePath parseKey(String place) {
         return requireKey(RemotePath.parse(place));
+    }
+
+    private static long number(String option, String text) {
+        Long number = Longs.tryParse(text.strip());
+        if (number == null || number < 0) {
+            throw Failure.usage(option + " '" + text + "' must be a whole number, as the cluster has shown it");
+        }
+        return number;
     }
 
     private static RemotePath requireKey(RemotePath path) {
@@ -61,10 +71,6 @@ public final class KvCommands extends CliCommand.Group {
             throw Failure.usage("'" + path + "' does not name a key; write VOLUME:KEY");
         }
         return path;
-    }
-
-    static String url(RemotePath path) {
-        return "/kv/" + PercentCoding.encodePath(path.volume()) + "/" + PercentCoding.encodePath(path.key());
     }
 
     /** Returns the bytes of a value argument; "-" stands for standard input. */
@@ -81,11 +87,11 @@ public final class KvCommands extends CliCommand.Group {
     }
 
     /** Formats the value in an API answer. Binary values, and text that looks like one, are shown in Base64. */
-    private static String formatValue(JsonNode node) {
-        if (node.has("valueBase64")) {
-            return BASE64_PREFIX + node.path("valueBase64").asText();
+    private static String formatValue(WithValue node) {
+        if (node != null && node.valueBase64() != null) {
+            return BASE64_PREFIX + node.valueBase64();
         }
-        String text = node.path("value").asText("");
+        String text = node == null ? "" : Strings.nullToEmpty(node.value());
         return text.startsWith(BASE64_PREFIX)
                 ? BASE64_PREFIX + Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8))
                 : text;
@@ -106,15 +112,14 @@ public final class KvCommands extends CliCommand.Group {
         protected ExitCode run() throws IOException {
             RemotePath path = parseKey(place);
             byte[] bytes = readValue(session, value);
-            JsonNode answer = session.client()
-                    .send(ApiRequest.of(
-                                    "PUT", url(path) + (lease == null ? "" : "?lease=" + PercentCoding.encode(lease)))
-                            .body(RequestBody.of(bytes)));
+            KeysClient keys = path.keys(session.client());
+            KeyEntry.Written answer =
+                    lease == null ? keys.put(path.key(), bytes) : keys.put(path.key(), bytes, number("--lease", lease));
             session.printAnswer(
                     answer,
-                    "version " + answer.path("version").asText()
-                            + (answer.has("previous")
-                                    ? "; the previous value was: " + formatValue(answer.path("previous"))
+                    "version " + answer.version()
+                            + (answer.previous() != null
+                                    ? "; the previous value was: " + formatValue(answer.previous())
                                     : "; the key is new"));
             return ExitCode.DONE;
         }
@@ -128,14 +133,11 @@ public final class KvCommands extends CliCommand.Group {
         @Override
         protected ExitCode run() throws IOException {
             RemotePath path = requireKey(RemotePath.parseSource(place, session));
-            ApiRequest request = ApiRequest.of("GET", url(path) + path.query());
+            KeyEntry entry = path.keys(session.client()).require(path.key());
             if (session.json()) {
-                session.printJson(session.client().send(request.header("Accept", "application/json")));
+                session.printJson(entry);
             } else {
-                byte[] value = session.client()
-                        .call(() -> request, (response, activity) -> BodySubscribers.ofByteArray())
-                        .body();
-                session.console().bytes().write(value, 0, value.length);
+                session.console().bytes().write(entry.bytes());
             }
             return ExitCode.DONE;
         }
@@ -169,23 +171,15 @@ public final class KvCommands extends CliCommand.Group {
         @Override
         protected ExitCode run() throws IOException {
             RemotePath path = parseKey(place);
-            Map<String, Object> body = new LinkedHashMap<>();
-            body.put("valueBase64", Base64.getEncoder().encodeToString(readValue(session, value)));
+            KeyComparison test = KeyComparison.absent(path.key());
             if (expected.value != null) {
-                body.put(
-                        "expectedValueBase64",
-                        Base64.getEncoder().encodeToString(expected.value.getBytes(StandardCharsets.UTF_8)));
+                test = KeyComparison.hasValue(path.key(), expected.value);
             } else if (expected.version != null) {
-                body.put("expectedVersion", expected.version);
-            } else {
-                body.put("expectedAbsent", true);
+                test = KeyComparison.hasVersion(path.key(), number("--expect-version", expected.version));
             }
-            // Not idempotent: a second attempt would find the value of the first.
-            JsonNode answer = session.client()
-                    .send(ApiRequest.of("POST", url(path) + "?op=cas")
-                            .json(body)
-                            .notIdempotent());
-            boolean swapped = answer.path("swapped").asBoolean();
+            byte[] bytes = readValue(session, value);
+            KeyEntry.Swapped answer = path.keys(session.client()).compareAndSwap(test, bytes);
+            boolean swapped = answer.swapped();
             if (session.json()) {
                 session.printJson(answer);
                 return swapped ? ExitCode.DONE : ExitCode.CONFLICT;
@@ -193,13 +187,13 @@ public final class KvCommands extends CliCommand.Group {
             if (!swapped) {
                 throw Failure.of(
                         ExitCode.CONFLICT,
-                        answer.has("current")
+                        answer.current() != null
                                 ? place + " has version "
-                                        + answer.path("version").asText() + ": "
-                                        + TerminalText.escape(formatValue(answer.path("current")))
+                                        + answer.version() + ": "
+                                        + TerminalText.escape(formatValue(answer.current()))
                                 : "there is no " + place);
             }
-            session.info("version " + answer.path("version").asText());
+            session.info("version " + answer.version());
             return ExitCode.DONE;
         }
     }
@@ -211,11 +205,12 @@ public final class KvCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            JsonNode answer = session.client().send(ApiRequest.of("DELETE", url(parseKey(place))));
+            RemotePath path = parseKey(place);
+            KeyEntry.Written answer = path.keys(session.client()).delete(path.key());
             session.printAnswer(
                     answer,
-                    answer.path("existed").asBoolean()
-                            ? "deleted; the value was: " + formatValue(answer.path("previous"))
+                    answer.existed()
+                            ? "deleted; the value was: " + formatValue(answer.previous())
                             : "there was no such key");
             return ExitCode.DONE;
         }
@@ -239,27 +234,20 @@ public final class KvCommands extends CliCommand.Group {
         @Override
         protected ExitCode run() throws IOException {
             RemotePath prefix = RemotePath.parseVolumeOrPath(place, session);
-            String after = "";
-            int left = limit;
-            do {
-                JsonNode page = session.client()
-                        .get("/kv/" + PercentCoding.encodePath(prefix.volume())
-                                + prefix.query("prefix=" + PercentCoding.encode(prefix.key())) + "&startAfter="
-                                + PercentCoding.encode(after) + "&limit=" + Math.min(left, KEYS_PER_PAGE)
-                                + (keysOnly ? "&keysOnly=true" : ""));
-                for (JsonNode item : page.path("items")) {
-                    String key = item.path("key").asText();
-                    String version = item.path("version").asText();
-                    if (session.json()) {
-                        session.printVerbatim(item.toString());
-                    } else {
-                        session.printFields(
-                                keysOnly ? List.of(key, version) : List.of(key, version, formatValue(item)));
-                    }
-                    left--;
-                }
-                after = page.path("next").asText("");
-            } while (!after.isEmpty() && left > 0);
+            prefix.keys(session.client())
+                    .list(prefix.key(), keysOnly, Math.min(limit, KEYS_PER_PAGE))
+                    .limit(Math.max(1, limit))
+                    .forEach(item -> {
+                        String version = Long.toString(item.version());
+                        if (session.json()) {
+                            session.printVerbatim(Wire.JSON.valueToTree(item).toString());
+                        } else {
+                            session.printFields(
+                                    keysOnly
+                                            ? List.of(item.key(), version)
+                                            : List.of(item.key(), version, formatValue(item)));
+                        }
+                    });
             return ExitCode.DONE;
         }
     }
@@ -286,36 +274,25 @@ public final class KvCommands extends CliCommand.Group {
         @Override
         protected ExitCode run() throws IOException {
             RemotePath prefix = RemotePath.parse(place.contains(":") ? place : place + ":");
-            String position = since;
-            long left = count;
-            while (left > 0) {
-                JsonNode page = session.client()
-                        .get("/changes/" + PercentCoding.encodePath(prefix.volume()) + "?since="
-                                + PercentCoding.encode(position) + "&prefix=" + PercentCoding.encode(prefix.key())
-                                + "&wait=20s&limit=" + Math.min(left, CHANGES_PER_PAGE));
-                for (JsonNode change : page.path("items")) {
-                    if (session.json()) {
-                        session.printVerbatim(change.toString());
-                    } else {
-                        session.printFields(fields(change));
-                    }
-                    left--;
+            ChangeWatch watch = prefix.keys(session.client()).watch(prefix.key(), since);
+            for (long left = count; left > 0; left--) {
+                ChangeEvent change = watch.next();
+                if (session.json()) {
+                    session.printVerbatim(Wire.JSON.valueToTree(change).toString());
+                } else {
+                    session.printFields(fields(change));
                 }
                 session.console().bytes().flush();
-                position = page.path("next").asText();
             }
             return ExitCode.DONE;
         }
 
-        private static List<String> fields(JsonNode change) {
-            List<String> fields = new ArrayList<>();
-            for (String name : List.of("id", "kind", "key")) {
-                fields.add(change.path(name).asText());
+        private static List<String> fields(ChangeEvent change) {
+            List<String> fields = new ArrayList<>(List.of(change.id(), change.kind(), change.key()));
+            if (change.otherKey() != null) {
+                fields.add(change.otherKey());
             }
-            if (change.has("otherKey")) {
-                fields.add(change.path("otherKey").asText());
-            }
-            if (change.has("value") || change.has("valueBase64")) {
+            if (change.hasValue()) {
                 fields.add(formatValue(change));
             }
             return fields;
@@ -347,26 +324,23 @@ public final class KvCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            JsonNode transaction;
+            KeyTransaction transaction;
             try (InputStream in =
                     file.equals("-") ? session.console().in() : Files.newInputStream(UserText.path(file))) {
                 byte[] bytes = in.readNBytes(MAX_TRANSACTION_BYTES + 1);
                 if (bytes.length > MAX_TRANSACTION_BYTES) {
                     throw Failure.usage("the transaction has more than " + MAX_TRANSACTION_BYTES + " bytes; split it");
                 }
-                transaction = Documents.readJson(bytes, JsonNode.class, "the transaction");
+                transaction = Documents.readJson(bytes, KeyTransaction.class, "the transaction");
             } catch (Documents.InvalidException e) {
                 throw Failure.usage(e.getMessage());
             }
             if (transaction == null) {
                 throw Failure.usage("the transaction is empty; see `moorage kv txn --help`");
             }
-            JsonNode answer = session.client()
-                    .send(ApiRequest.of("POST", "/kv/" + PercentCoding.encodePath(volume) + "?op=txn")
-                            .json(transaction)
-                            .notIdempotent());
+            KeyTransaction.Outcome answer = session.client().keys(volume).commit(transaction);
             session.printJson(answer);
-            return answer.path("succeeded").asBoolean() ? ExitCode.DONE : ExitCode.CONFLICT;
+            return answer.succeeded() ? ExitCode.DONE : ExitCode.CONFLICT;
         }
     }
 }

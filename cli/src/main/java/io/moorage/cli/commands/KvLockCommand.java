@@ -1,23 +1,15 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
 import io.moorage.cli.files.RemotePath;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.protocol.DaemonThreads;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.HeldLock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IExitCodeGenerator;
 import picocli.CommandLine.Option;
@@ -39,7 +31,6 @@ import picocli.CommandLine.Parameters;
             "  moorage kv lock jobs:nightly -- ./backup.sh"
         })
 final class KvLockCommand extends CliCommand implements IExitCodeGenerator {
-    private static final int MAX_WAITING = 1000;
 
     @Parameters(index = "0", paramLabel = "VOLUME:NAME", description = "name of the lock")
     private String place;
@@ -70,29 +61,14 @@ final class KvLockCommand extends CliCommand implements IExitCodeGenerator {
     @Override
     protected ExitCode run() throws IOException {
         RemotePath lock = KvCommands.parseKey(place);
-        ApiClient api = session.client();
-        String leases = "/leases/" + PercentCoding.encodePath(lock.volume());
-        long requested = System.nanoTime();
-        String lease = api.send(ApiRequest.of("POST", leases).json(Map.of("ttlMs", ttl.toMillis())))
-                .path("lease")
-                .asText();
-        // The server's time to live started after the request was sent, so that the lease is valid at least until then.
-        AtomicLong validUntilNanos = new AtomicLong(requested + ttl.toNanos());
-        ScheduledExecutorService keepAlive = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("lease"));
-        long intervalMs = Math.max(100, ttl.toMillis() / 3);
-        keepAlive.scheduleAtFixedRate(
-                () -> renew(api, leases + "/" + lease, validUntilNanos), intervalMs, intervalMs, TimeUnit.MILLISECONDS);
-        try {
-            RemotePath key = new RemotePath(lock.volume(), lock.key() + "/" + Long.toHexString(Long.parseLong(lease)));
-            String token = api.send(ApiRequest.of("PUT", KvCommands.url(key) + "?lease=" + lease))
-                    .path("version")
-                    .asText();
-            awaitLock(api, lock, Long.parseLong(token));
-            exitCodeOfCommand = runCommand(token, validUntilNanos);
+        try (HeldLock held = lock.keys(session.client())
+                .tryLock(lock.key(), ttl, wait)
+                .orElseThrow(() -> Failure.of(
+                        ExitCode.CONFLICT,
+                        place + " is still locked by another process after " + Units.duration(wait)
+                                + "; wait longer with --wait"))) {
+            exitCodeOfCommand = runCommand(held);
             return ExitCode.DONE;
-        } finally {
-            keepAlive.shutdownNow();
-            api.send(ApiRequest.of("DELETE", leases + "/" + lease));
         }
     }
 
@@ -101,56 +77,13 @@ final class KvLockCommand extends CliCommand implements IExitCodeGenerator {
         return exitCodeOfCommand;
     }
 
-    private static void renew(ApiClient api, String lease, AtomicLong validUntilNanos) {
-        long requested = System.nanoTime();
-        try {
-            long remainingMs =
-                    api.send(ApiRequest.of("POST", lease)).path("ttlMs").asLong();
-            validUntilNanos.set(requested + TimeUnit.MILLISECONDS.toNanos(remainingMs));
-        } catch (Failure e) {
-            // Repeated at the next interval. If the lease expires meanwhile, runCommand notices by the time.
-        }
-    }
-
-    private void awaitLock(ApiClient api, RemotePath lock, long ownVersion) {
-        long deadline = System.nanoTime() + wait.toNanos();
-        while (hasPredecessor(api, lock, ownVersion)) {
-            if (System.nanoTime() - deadline > 0) {
-                throw Failure.of(
-                        ExitCode.CONFLICT,
-                        place + " is still locked by another process after " + Units.duration(wait)
-                                + "; wait longer with --wait");
-            }
-            // Returns when something changes, or after 5 s.
-            api.get("/changes/" + PercentCoding.encodePath(lock.volume()) + "?since=" + ownVersion
-                    + "&keysOnly=true&wait=5s&prefix=" + PercentCoding.encode(lock.key() + "/"));
-        }
-    }
-
-    /** Whether another process asked for the lock before this one, and has not released it. */
-    private static boolean hasPredecessor(ApiClient api, RemotePath lock, long ownVersion) {
-        boolean predecessor = false;
-        boolean own = false;
-        for (JsonNode item : api.get("/kv/" + PercentCoding.encodePath(lock.volume()) + "?keysOnly=true&limit="
-                        + MAX_WAITING + "&prefix=" + PercentCoding.encode(lock.key() + "/"))
-                .path("items")) {
-            long version = item.path("version").asLong();
-            own |= version == ownVersion;
-            predecessor |= version < ownVersion;
-        }
-        if (!own) {
-            throw Failure.of(ExitCode.FAILED, "the lease expired while waiting for the lock; run the command again");
-        }
-        return predecessor;
-    }
-
-    private int runCommand(String token, AtomicLong validUntilNanos) throws IOException {
+    private int runCommand(HeldLock held) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-        builder.environment().put("MOORAGE_LOCK_TOKEN", token);
+        builder.environment().put("MOORAGE_LOCK_TOKEN", Long.toString(held.token()));
         Process process = builder.start();
         try {
             while (!process.waitFor(100, TimeUnit.MILLISECONDS)) {
-                if (validUntilNanos.get() - System.nanoTime() < 0) {
+                if (!held.isHeld()) {
                     process.destroy();
                     throw Failure.of(
                             ExitCode.UNAVAILABLE,

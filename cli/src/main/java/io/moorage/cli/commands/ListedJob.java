@@ -1,9 +1,10 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.base.Strings;
 import io.moorage.admin.jobs.JobText;
 import io.moorage.cli.Units;
 import io.moorage.protocol.v1.JobStatus;
+import io.moorage.sdk.model.JobInfo;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -12,42 +13,40 @@ import org.jspecify.annotations.NullMarked;
 
 /** A job, as GET /storage/jobs describes it. Its texts are not escaped. */
 @NullMarked
-record ListedJob(JsonNode json) {
-    static final String PATH = "/storage/jobs";
+record ListedJob(JobInfo json) {
 
     /** Returns the jobs in an answer. */
-    static List<ListedJob> allOf(JsonNode answer) {
-        return answer.path("items").valueStream().map(ListedJob::new).toList();
-    }
-
-    /** Returns a field; "" if it is null. */
-    String text(String field) {
-        return json.path(field).asText("");
+    static List<ListedJob> allOf(JobInfo.Listing answer) {
+        return answer.items().stream().map(ListedJob::new).toList();
     }
 
     /** Returns a name such as "backup of photos". */
     String title() {
-        return text("kind") + (text("volume").isEmpty() ? "" : " of " + text("volume"));
+        return json.kind() + (volume().isEmpty() ? "" : " of " + volume());
+    }
+
+    /** Returns the name of the job's volume; "" if it has none. */
+    String volume() {
+        return Strings.nullToEmpty(json.volume());
     }
 
     long doneBytes() {
-        return json.path("doneBytes").asLong();
+        return json.doneBytes();
     }
 
     boolean isFailing() {
-        return json.path("failures").asLong() > 0;
+        return json.failures() > 0;
     }
 
     /** Returns bytes, rate and time left; "" if the job has no bytes to show. */
     String progress() {
-        JobStatus.Builder status = JobStatus.newBuilder()
-                .setDoneBytes(doneBytes())
-                .setBytesPerSecond(json.path("bytesPerSecond").asLong());
-        if (json.hasNonNull("leftBytes")) {
-            status.setLeftBytes(json.path("leftBytes").asLong());
+        JobStatus.Builder status =
+                JobStatus.newBuilder().setDoneBytes(doneBytes()).setBytesPerSecond(json.bytesPerSecond());
+        if (json.leftBytes() != null) {
+            status.setLeftBytes(json.leftBytes());
         }
-        if (json.hasNonNull("secondsLeft")) {
-            status.setSecondsLeft(json.path("secondsLeft").asLong());
+        if (json.secondsLeft() != null) {
+            status.setSecondsLeft(json.secondsLeft());
         }
         boolean isBlank = status.getDoneBytes() == 0 && status.getLeftBytes() == 0 && status.getBytesPerSecond() == 0;
         return isBlank ? "" : JobText.progress(status.build());
@@ -56,15 +55,15 @@ record ListedJob(JsonNode json) {
     /** Says why the job does not advance; empty if it neither fails nor waits. */
     Optional<String> obstacle() {
         if (isFailing()) {
-            return Optional.of("has failed " + Units.count(json.path("failures").asLong(), "time", "times")
+            return Optional.of("has failed " + Units.count(json.failures(), "time", "times")
                     + failingSince()
                             .map(time -> " since " + time.truncatedTo(ChronoUnit.SECONDS))
-                            .orElse("") + ": " + text("lastError"));
+                            .orElse("") + ": " + Strings.nullToEmpty(json.lastError()));
         }
-        return text("waitsFor").isEmpty() ? Optional.empty() : Optional.of("waits: " + text("waitsFor"));
+        return Optional.ofNullable(json.waitsFor()).map(cause -> "waits: " + cause);
     }
 
     Optional<Instant> failingSince() {
-        return Optional.of(text("failingSince")).filter(time -> !time.isEmpty()).map(Instant::parse);
+        return Optional.ofNullable(json.failingSince());
     }
 }

@@ -1,15 +1,14 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Table;
-import io.moorage.cli.rest.ApiClient.Answer;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.ClusterClient;
+import io.moorage.sdk.http.ApiClient.Answer;
+import io.moorage.sdk.model.GroupInfo;
+import io.moorage.sdk.model.LogMembers;
 import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.util.Map;
+import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -28,32 +27,32 @@ public final class MembersCommand extends CliCommand {
     @Parameters(paramLabel = "VOLUME", description = "name of a volume")
     private String volume;
 
-    private JsonNode group() throws IOException {
-        return session.client().get("/log/" + PercentCoding.encodePath(volume));
+    private LogMembers group() throws IOException {
+        return session.client().volumes().members(volume);
     }
 
     @Override
     protected ExitCode run() throws IOException {
-        JsonNode group = group();
+        LogMembers group = group();
         if (session.json()) {
             session.printJson(group);
             return ExitCode.DONE;
         }
-        session.print("volume " + volume + ", group " + group.path("group").asText() + ", term "
-                + group.path("term").asLong() + ", leader "
-                + group.path("leader").asText("none"));
+        session.print("volume " + volume + ", group " + group.group() + ", term "
+                + group.term() + ", leader "
+                + Objects.requireNonNullElse(group.leader(), "none"));
         Table table = new Table().row("NODE", "ROLE", "TERM", "LAST", "COMMITTED", "APPLIED", "LAG", "ADDRESS");
-        for (JsonNode member : group.path("members")) {
-            String reason = member.path("reason").asText();
+        for (LogMembers.Member member : group.members()) {
+            String reason = member.reason();
             table.row(
-                    member.path("node").asText(),
-                    member.path("role").asText(),
-                    member.path("term").asLong(),
-                    member.path("lastLogIndex").asLong(),
-                    member.path("commitIndex").asLong(),
-                    member.path("appliedIndex").asLong(),
-                    member.path("lag").asLong(),
-                    member.path("address").asText() + (reason.isEmpty() ? "" : " (" + reason + ")"));
+                    member.node(),
+                    member.role(),
+                    member.term(),
+                    member.lastLogIndex(),
+                    member.commitIndex(),
+                    member.appliedIndex(),
+                    member.lag(),
+                    member.address() + (reason.isEmpty() ? "" : " (" + reason + ")"));
         }
         session.print(table);
         return ExitCode.DONE;
@@ -61,7 +60,6 @@ public final class MembersCommand extends CliCommand {
 
     /** A change of the members, which the API server makes. */
     abstract static class Change extends CliCommand {
-        static final String WAIT = "wait=50s";
 
         @ParentCommand
         private MembersCommand members;
@@ -70,18 +68,16 @@ public final class MembersCommand extends CliCommand {
         private String node;
 
         /** @param group path of the volume's group in the API */
-        abstract ApiRequest request(String group, String node);
+        abstract Answer<GroupInfo> send(ClusterClient cluster, String group, String node);
 
         abstract String done(String volume);
 
         @Override
         protected ExitCode run() throws IOException {
-            String group = members.group().path("group").asText();
+            String group = members.group().group();
             String full = session.nodeName(node);
-            Answer<JsonNode> answer = session.client()
-                    .exchange(request("/storage/groups/" + PercentCoding.encodePath(group), full)
-                            .notIdempotent());
-            boolean isDone = answer.status() != HttpURLConnection.HTTP_ACCEPTED;
+            Answer<GroupInfo> answer = send(session.client().cluster(), group, full);
+            boolean isDone = answer.isInEffect();
             session.printAnswer(
                     answer.body(),
                     (isDone
@@ -104,9 +100,8 @@ public final class MembersCommand extends CliCommand {
         private boolean force;
 
         @Override
-        ApiRequest request(String group, String node) {
-            return ApiRequest.of("POST", group + "/members?" + WAIT + "&force=" + force)
-                    .json(Map.of("node", node));
+        Answer<GroupInfo> send(ClusterClient cluster, String group, String node) {
+            return cluster.addMember(group, node, force);
         }
 
         @Override
@@ -124,9 +119,8 @@ public final class MembersCommand extends CliCommand {
         private boolean force;
 
         @Override
-        ApiRequest request(String group, String node) {
-            return ApiRequest.of(
-                    "DELETE", group + "/members/" + PercentCoding.encodePath(node) + "?" + WAIT + "&force=" + force);
+        Answer<GroupInfo> send(ClusterClient cluster, String group, String node) {
+            return cluster.removeMember(group, node, force);
         }
 
         @Override
@@ -138,8 +132,8 @@ public final class MembersCommand extends CliCommand {
     @Command(name = "transfer", description = "Transfers leadership to a member that is up to date.")
     static final class Transfer extends Change {
         @Override
-        ApiRequest request(String group, String node) {
-            return ApiRequest.of("POST", group + "/leader?" + WAIT).json(Map.of("node", node));
+        Answer<GroupInfo> send(ClusterClient cluster, String group, String node) {
+            return cluster.transferLeadership(group, node);
         }
 
         @Override

@@ -5,7 +5,6 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.process.JavaCommand;
-import io.moorage.cli.rest.Endpoint;
 import io.moorage.mount.DaemonLauncher;
 import io.moorage.mount.MountHolder;
 import io.moorage.mount.control.ApiAccess;
@@ -16,6 +15,8 @@ import io.moorage.mount.control.MountStatus;
 import io.moorage.mount.linux.KernelMounts;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.config.UserText;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.http.Endpoint;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +27,6 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -189,10 +189,7 @@ public final class MountCommand extends CliCommand {
 
     private ApiAccess access() throws IOException {
         Endpoint server = session.endpoint();
-        return new ApiAccess(
-                server.url(),
-                Objects.requireNonNullElse(server.certificateAuthority(), ""),
-                Objects.requireNonNullElse(server.authorization(), ""));
+        return new ApiAccess(server.url(), server.certificateAuthority(), server.authorization());
     }
 
     private void hold(MountSettings settings, Path state, Optional<MetricsFile> metrics)
@@ -252,7 +249,7 @@ public final class MountCommand extends CliCommand {
                     holder.renew(ID, latest);
                     current = latest;
                 }
-            } catch (IOException | Failure | MountException e) {
+            } catch (IOException | Failure | ApiException | MountException e) {
                 // The file may be half written, or the cluster stopped. The daemon keeps its key, and reports if that
                 // fails.
             }

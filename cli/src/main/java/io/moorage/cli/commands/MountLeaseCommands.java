@@ -1,12 +1,12 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Table;
-import io.moorage.cli.rest.ApiRequest;
+import io.moorage.sdk.model.ExclusiveMountInfo;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
@@ -25,20 +25,15 @@ final class MountLeaseCommands {
 
         @Override
         protected ExitCode run() throws IOException {
-            JsonNode mounts = session.client()
-                    .get(VolumeCommands.path(volume) + "/mounts")
-                    .path("items");
+            List<ExclusiveMountInfo> mounts = session.client().volumes().exclusiveMounts(volume);
             if (session.json()) {
                 session.printJson(mounts);
             } else if (mounts.isEmpty()) {
                 session.info("volume " + volume + " has no exclusive mounts");
             } else {
                 Table table = new Table().row("LEASE", "DIRECTORY", "SINCE", "HOLDER");
-                mounts.forEach(mount -> table.row(
-                        mount.path("lease").asText(),
-                        volume + ":" + mount.path("directory").asText(),
-                        mount.path("since").asText(),
-                        mount.path("holder").asText()));
+                mounts.forEach(mount ->
+                        table.row(mount.lease(), volume + ":" + mount.directory(), mount.since(), mount.holder()));
                 session.print(table);
             }
             return ExitCode.DONE;
@@ -67,7 +62,7 @@ final class MountLeaseCommands {
                 throw Failure.usage("LEASE is '" + lease + "'; give a number that `" + session.moorage()
                         + " volume mounts " + volume + "` lists");
             }
-            session.client().delete(ApiRequest.of("DELETE", VolumeCommands.path(volume) + "/mounts/" + lease));
+            session.client().volumes().endMount(volume, lease);
             session.printAnswer(
                     Map.of("ended", lease),
                     "ended lease " + lease + " of volume " + volume

@@ -1,6 +1,5 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
@@ -9,14 +8,14 @@ import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.cli.process.ManagedProcess;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.ClusterClient;
+import io.moorage.sdk.model.NodeStatus;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.function.BiFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -134,13 +133,13 @@ public final class NodeCommands extends CliCommand.Group {
 
     /** An operation that the API server performs on a storage node. */
     abstract static class Operation extends CliCommand {
-        private final String operation;
+        private final BiFunction<ClusterClient, String, NodeStatus> operation;
         private final String done;
 
         @Parameters(paramLabel = "NODE", description = "name of a storage node, such as node-0")
         private String name;
 
-        Operation(String operation, String done) {
+        Operation(BiFunction<ClusterClient, String, NodeStatus> operation, String done) {
             this.operation = operation;
             this.done = done;
         }
@@ -148,13 +147,12 @@ public final class NodeCommands extends CliCommand.Group {
         @Override
         protected ExitCode run() throws IOException {
             String node = session.nodeName(name);
-            JsonNode answer = session.client()
-                    .send(ApiRequest.of("POST", "/storage/nodes/" + PercentCoding.encodePath(node) + "/" + operation));
+            NodeStatus answer = operation.apply(session.client().cluster(), node);
             finish(node, answer);
             return ExitCode.DONE;
         }
 
-        void finish(String node, JsonNode answer) throws IOException {
+        void finish(String node, NodeStatus answer) throws IOException {
             session.printAnswer(answer, node + " " + done);
         }
     }
@@ -162,7 +160,7 @@ public final class NodeCommands extends CliCommand.Group {
     @Command(name = "cordon", description = "Places no new replicas on a storage node. Those that it has stay.")
     static final class Cordon extends Operation {
         Cordon() {
-            super("cordon", "is cordoned: it gets no new replicas");
+            super(ClusterClient::cordon, "is cordoned: it gets no new replicas");
         }
     }
 
@@ -171,7 +169,7 @@ public final class NodeCommands extends CliCommand.Group {
             description = "Ends the cordon or drain of a storage node: it may get new replicas again.")
     static final class Uncordon extends Operation {
         Uncordon() {
-            super("uncordon", "may get new replicas again");
+            super(ClusterClient::uncordon, "may get new replicas again");
         }
     }
 
@@ -183,11 +181,11 @@ public final class NodeCommands extends CliCommand.Group {
         private WaitOption wait;
 
         Drain() {
-            super("drain", "is being drained; see `moorage status`");
+            super(ClusterClient::drain, "is being drained; see `moorage status`");
         }
 
         @Override
-        void finish(String node, JsonNode answer) throws IOException {
+        void finish(String node, NodeStatus answer) throws IOException {
             if (wait.isWanted()) {
                 session.printAnswer(new NodeWait(session, node).untilDrained(answer), node + " is drained");
             } else {
@@ -206,11 +204,9 @@ public final class NodeCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            JsonNode answer = session.client()
-                    .send(ApiRequest.of("POST", "/storage/nodes")
-                            .json(count == null ? Map.of() : Map.of("count", count)));
-            String last = answer.path("name").asText();
-            boolean shrinks = answer.path("maintenance").asText().startsWith("drain");
+            NodeStatus answer = session.client().cluster().scale(count);
+            String last = answer.name();
+            boolean shrinks = answer.maintenance().startsWith("drain");
             if (!wait.isWanted()) {
                 session.printAnswer(
                         answer,
@@ -237,8 +233,7 @@ public final class NodeCommands extends CliCommand.Group {
         @Override
         protected ExitCode run() throws IOException {
             String node = session.nodeName(name);
-            JsonNode answer =
-                    session.client().send(ApiRequest.of("DELETE", "/storage/nodes/" + PercentCoding.encodePath(node)));
+            NodeStatus answer = session.client().cluster().remove(node);
             if (wait.isWanted()) {
                 new NodeWait(session, node).untilRemoved(answer);
             }

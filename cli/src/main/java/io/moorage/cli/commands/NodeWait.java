@@ -1,16 +1,15 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
 import io.moorage.cli.Units;
 import io.moorage.cli.commands.ProgressWait.State;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.NodeStatus;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
@@ -22,7 +21,7 @@ final class NodeWait {
     private static final Duration PATIENCE = Duration.ofMinutes(15);
 
     private final Session session;
-    private final ApiClient client;
+    private final MoorageApi client;
     private final String name;
 
     NodeWait(Session session, String name) throws IOException {
@@ -31,46 +30,54 @@ final class NodeWait {
         this.name = name;
     }
 
-    JsonNode untilReady(JsonNode accepted) {
+    NodeStatus untilReady(NodeStatus accepted) {
         return await(
-                "ready",
-                accepted,
-                node -> node.path("state").asText().equals("Ready"),
-                node -> "waiting for " + name + " to start");
+                        "ready",
+                        accepted,
+                        node -> node.filter(found -> found.state().equals("Ready"))
+                                .isPresent(),
+                        node -> "waiting for " + name + " to start")
+                .orElseThrow();
     }
 
-    JsonNode untilDrained(JsonNode accepted) {
+    NodeStatus untilDrained(NodeStatus accepted) {
         return await(
-                "drained", accepted, node -> node.path("maintenance").asText().equals("drained"), this::describeDrain);
+                        "drained",
+                        accepted,
+                        node -> node.filter(found -> found.maintenance().equals("drained"))
+                                .isPresent(),
+                        this::describeDrain)
+                .orElseThrow();
     }
 
-    void untilRemoved(JsonNode accepted) {
-        await("removed", accepted, JsonNode::isMissingNode, this::describeDrain);
+    void untilRemoved(NodeStatus accepted) {
+        await("removed", accepted, Optional::isEmpty, this::describeDrain);
     }
 
-    private String describeDrain(JsonNode node) {
-        return name + " has " + Units.count(node.path("replicas").size(), "replica", "replicas") + " left";
+    private String describeDrain(Optional<NodeStatus> node) {
+        return name + " has "
+                + Units.count(node.map(found -> found.replicas().size()).orElse(0), "replica", "replicas") + " left";
     }
 
-    private JsonNode await(
-            String goal, JsonNode accepted, Predicate<JsonNode> isDone, Function<JsonNode, String> describe) {
+    private Optional<NodeStatus> await(
+            String goal,
+            NodeStatus accepted,
+            Predicate<Optional<NodeStatus>> isDone,
+            Function<Optional<NodeStatus>, String> describe) {
         return ProgressWait.await(
                 session,
                 name + " is not " + goal + " yet",
                 "; see `" + session.moorage() + " status`",
-                accepted,
+                Optional.of(accepted),
                 this::read,
                 node -> new State(isDone.test(node), describe.apply(node), PATIENCE, ExitCode.UNAVAILABLE));
     }
 
-    private JsonNode read() {
+    private Optional<NodeStatus> read() {
         try {
-            return client.get("/storage/nodes/" + PercentCoding.encodePath(name));
-        } catch (Failure e) {
-            if (e.exitCode() == ExitCode.NOT_FOUND) {
-                return MissingNode.getInstance();
-            }
-            throw e;
+            return Optional.of(client.cluster().node(name));
+        } catch (ApiException.NotFound e) {
+            return Optional.empty();
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
@@ -52,18 +51,13 @@ final class ProgressWait {
      * @param what is not achieved while it waits, such as "volume a is not encrypted yet"
      * @param remedy ends the message of a failure
      */
-    static JsonNode await(
-            Session session,
-            String what,
-            String remedy,
-            JsonNode first,
-            Supplier<JsonNode> poll,
-            Function<JsonNode, State> assess) {
+    static <T> T await(
+            Session session, String what, String remedy, T first, Supplier<T> poll, Function<T, State> assess) {
         String last = "";
         long lastBytes = 0;
         long changedNanos = System.nanoTime();
         try (ProgressLine line = new ProgressLine(session)) {
-            for (JsonNode answer = first; ; answer = poll.get()) {
+            for (T answer = first; ; answer = poll.get()) {
                 State state = assess.apply(answer);
                 if (state.isDone()) {
                     return answer;

@@ -1,6 +1,5 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
@@ -11,7 +10,8 @@ import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.StreamUpload;
 import io.moorage.cli.files.Transfers;
 import io.moorage.cli.files.TreeUpload;
-import io.moorage.cli.rest.ApiClient;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -114,8 +114,8 @@ public final class PutCommand extends CliCommand {
         for (String source : sources) {
             checkSource(source, target);
         }
-        ApiClient api = session.client();
-        JsonNode entry = null;
+        MoorageApi api = session.client();
+        FileInfo entry = null;
         try (Progress progress = new Progress(session.console(), "put", !session.json());
                 Transfers transfers =
                         new Transfers(options.jobs, line -> progress.printBetween(() -> session.warn(line)))) {
@@ -173,8 +173,8 @@ public final class PutCommand extends CliCommand {
     }
 
     /** @return the stored entry, if the source is a single file that was not skipped */
-    private Optional<JsonNode> put(
-            ApiClient api,
+    private Optional<FileInfo> put(
+            MoorageApi api,
             Progress progress,
             Transfers transfers,
             OwnershipUpload owners,
@@ -182,9 +182,9 @@ public final class PutCommand extends CliCommand {
             RemotePath target)
             throws IOException {
         if (source.equals("-")) {
-            JsonNode entry = new StreamUpload(api, progress, options.verify)
+            FileInfo entry = new StreamUpload(api, progress, options.verify)
                     .put(session.console().in(), target);
-            transfers.addDone(entry.path("size").asLong());
+            transfers.addDone(entry.size());
             return Optional.of(entry);
         }
         FileUpload upload = new FileUpload(api, progress, options.verify, options.skipExisting, owners);
@@ -196,8 +196,8 @@ public final class PutCommand extends CliCommand {
             return Optional.empty();
         }
         progress.expect(Files.size(path));
-        Optional<JsonNode> entry = upload.put(path, target.isDirectory() ? target.child(fileName(path)) : target);
-        entry.ifPresentOrElse(stored -> transfers.addDone(stored.path("size").asLong()), transfers::addSkipped);
+        Optional<FileInfo> entry = upload.put(path, target.isDirectory() ? target.child(fileName(path)) : target);
+        entry.ifPresentOrElse(stored -> transfers.addDone(stored.size()), transfers::addSkipped);
         return entry;
     }
 

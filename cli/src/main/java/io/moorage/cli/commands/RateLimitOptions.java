@@ -1,10 +1,8 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.Units;
 import io.moorage.protocol.ByteSize;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import io.moorage.sdk.model.RequestRates;
 import java.util.StringJoiner;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -26,24 +24,19 @@ final class RateLimitOptions {
                     "rate limit for uploads and downloads together, such as 50MiB, on each API server; 0 for no limit")
     private @Nullable String bytesPerSecond;
 
-    /** Adds the field rateLimits to the body of a request, if an option was given. */
-    void addTo(Map<String, Object> body) {
-        Map<String, Object> limits = new LinkedHashMap<>();
-        if (requestsPerSecond != null) {
-            limits.put("requestsPerSecond", requestsPerSecond);
-        }
-        if (bytesPerSecond != null) {
-            limits.put("bytesPerSecond", Units.parseSize("--bytes-per-second", bytesPerSecond));
-        }
-        if (!limits.isEmpty()) {
-            body.put("rateLimits", limits);
-        }
+    /** Returns null if no option is given. */
+    RequestRates.@Nullable Changes changes() {
+        return requestsPerSecond == null && bytesPerSecond == null
+                ? null
+                : new RequestRates.Changes(
+                        requestsPerSecond,
+                        bytesPerSecond == null ? null : Units.parseSize("--bytes-per-second", bytesPerSecond));
     }
 
     /** Formats the limits of a volume or a user, as in "100 requests/s, 50.0 MiB/s". */
-    static String describe(JsonNode owner) {
-        long requests = owner.at("/rateLimits/requestsPerSecond").asLong();
-        long bytes = owner.at("/rateLimits/bytesPerSecond").asLong();
+    static String describe(@Nullable RequestRates limits) {
+        long requests = limits == null ? 0 : limits.requestsPerSecond();
+        long bytes = limits == null ? 0 : limits.bytesPerSecond();
         StringJoiner text = new StringJoiner(", ").setEmptyValue("-");
         if (requests > 0) {
             text.add(Units.count(requests, "request/s", "requests/s"));

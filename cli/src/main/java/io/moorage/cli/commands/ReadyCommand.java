@@ -3,8 +3,8 @@ package io.moorage.cli.commands;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
-import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.Reasons;
+import io.moorage.sdk.http.ApiException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -22,10 +22,8 @@ public final class ReadyCommand extends CliCommand {
     @Override
     protected ExitCode run() throws IOException {
         try {
-            session.client()
-                    .withoutRetries()
-                    .send(ApiRequest.of("GET", "/storage/health/ready").maxSilence(TIMEOUT));
-        } catch (Failure e) {
+            session.client().cluster().probing(TIMEOUT).awaitReady();
+        } catch (Failure | ApiException e) {
             // Docker reserves other codes.
             throw Failure.of(ExitCode.FAILED, Reasons.of(e), e);
         }

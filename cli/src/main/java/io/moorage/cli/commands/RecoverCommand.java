@@ -1,15 +1,12 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.model.GroupInfo;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -51,7 +48,7 @@ public final class RecoverCommand extends CliCommand {
             return ExitCode.DONE;
         }
         // Plan all groups before changing any: one plan may be refused.
-        List<JsonNode> answers = recover(affected, false);
+        List<GroupInfo.RecoveryPlan> answers = recover(affected, false);
         if (acceptDataLoss) {
             answers = recover(affected, true);
         }
@@ -71,36 +68,31 @@ public final class RecoverCommand extends CliCommand {
 
     private List<String> groupsWithoutMajority() throws IOException {
         List<String> ids = new ArrayList<>();
-        for (JsonNode group : session.client().get("/storage/groups").path("items")) {
-            if (!group.path("majority").asBoolean()) {
-                ids.add(group.path("id").asText());
+        for (GroupInfo group : session.client().cluster().groups()) {
+            if (!group.majority()) {
+                ids.add(group.id());
             }
         }
         return ids;
     }
 
-    private List<JsonNode> recover(List<String> ids, boolean accept) throws IOException {
-        Map<String, Object> body = new LinkedHashMap<>();
-        body.put("lost", lost.stream().map(session::nodeName).toList());
-        body.put("acceptDataLoss", accept);
-        List<JsonNode> answers = new ArrayList<>();
+    private List<GroupInfo.RecoveryPlan> recover(List<String> ids, boolean accept) throws IOException {
+        GroupInfo.Recovery body =
+                new GroupInfo.Recovery(lost.stream().map(session::nodeName).toList(), accept);
+        List<GroupInfo.RecoveryPlan> answers = new ArrayList<>();
         for (String id : ids) {
-            answers.add(session.client()
-                    .send(ApiRequest.of("POST", "/storage/groups/" + PercentCoding.encodePath(id) + "/recovery")
-                            .json(body)
-                            .notIdempotent()));
+            answers.add(session.client().cluster().recover(id, body));
         }
         return answers;
     }
 
-    private void print(JsonNode plan) {
-        String group = "group " + plan.path("group").asText() + " ("
-                + Units.count(plan.path("volumes").asLong(), "volume", "volumes") + ")";
-        String survivor = plan.path("survivor").asText();
+    private void print(GroupInfo.RecoveryPlan plan) {
+        String group = "group " + plan.group() + " (" + Units.count(plan.volumes(), "volume", "volumes") + ")";
+        String survivor = plan.survivor();
         session.print(
-                plan.hasNonNull("recoveredAs")
-                        ? group + " continues as " + plan.path("recoveredAs").asText() + " on " + survivor
+                plan.recoveredAs() != null
+                        ? group + " continues as " + plan.recoveredAs() + " on " + survivor
                         : group + " would continue on " + survivor);
-        plan.path("losses").forEach(loss -> session.print("  - " + loss.asText()));
+        plan.losses().forEach(loss -> session.print("  - " + loss));
     }
 }

@@ -1,8 +1,7 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import io.moorage.cli.Units;
 import io.moorage.protocol.ByteSize;
+import io.moorage.sdk.model.VolumeInfo;
 import org.jspecify.annotations.NullMarked;
 
 /** Puts the erasure coding of a volume into words, from its JSON in the REST API. */
@@ -11,30 +10,25 @@ final class RedundancyText {
     private RedundancyText() {}
 
     /** Returns "off", or a text such as "auto (4+2); 1.0 GiB coded, 1.5 GiB saved". */
-    static String coding(JsonNode volume) {
-        String setting = volume.path("erasureCoding").asText("off");
-        JsonNode state = volume.path("redundancy");
-        String code = state.path("code").asText(setting);
-        long coded = state.path("codedBytes").asLong();
+    static String coding(VolumeInfo volume) {
+        VolumeInfo.Redundancy state = volume.redundancy();
+        if (state == null) {
+            return "off";
+        }
+        String setting = volume.erasureCoding();
         return setting
-                + (code.equals(setting) ? "" : " (" + code + ")")
-                + (setting.equals("off") && coded == 0
+                + (state.code() == null || state.code().equals(setting) ? "" : " (" + state.code() + ")")
+                + (setting.equals("off") && state.codedBytes() == 0
                         ? ""
-                        : "; " + ByteSize.format(coded) + " coded, "
-                                + ByteSize.format(state.path("savedBytes").asLong()) + " saved");
+                        : "; " + ByteSize.format(state.codedBytes()) + " coded, " + ByteSize.format(state.savedBytes())
+                                + " saved");
     }
 
     /** Returns a text such as "2 disks or 1 zone for bytes, 1 disk for names". */
-    static String losses(JsonNode volume) {
-        JsonNode state = volume.path("redundancy");
-        return state.isMissingNode()
+    static String losses(VolumeInfo volume) {
+        VolumeInfo.Redundancy state = volume.redundancy();
+        return state == null
                 ? "not reported by this server"
-                : tolerance(state.path("bytes")) + " for bytes, " + tolerance(state.path("names")) + " for names";
-    }
-
-    private static String tolerance(JsonNode losses) {
-        long zones = losses.path("zones").asLong();
-        return Units.count(losses.path("disks").asLong(), "disk", "disks")
-                + (zones == 0 ? "" : " or " + Units.count(zones, "zone", "zones"));
+                : state.bytes().text() + " for bytes, " + state.names().text() + " for names";
     }
 }

@@ -272,10 +272,7 @@ public final class RestoreCommand extends CliCommand {
         LocalClusterClient cluster = new LocalClusterClient(session.cluster());
         int nodes = cluster.nodes().orElse(1);
         Set<String> deleted = new HashSet<>();
-        session.client()
-                .get("/storage/volumes?deleted=true")
-                .path("items")
-                .forEach(item -> deleted.add(item.path("name").asText()));
+        session.client().volumes().listDeleted().forEach(volume -> deleted.add(volume.name()));
         return new Destination(cluster, nodes, deleted);
     }
 

@@ -1,6 +1,6 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.base.Strings;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
@@ -9,14 +9,13 @@ import io.moorage.cli.Table;
 import io.moorage.cli.Units;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.ByteSize;
-import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.PointInTime;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.model.SnapshotInfo;
+import io.moorage.sdk.model.StateRestore;
 import java.io.IOException;
-import java.time.Duration;
-import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -37,8 +36,6 @@ import picocli.CommandLine.Parameters;
             SnapshotCommands.Rm.class
         })
 public final class SnapshotCommands extends CliCommand.Group {
-    /** The server answers when all volumes, or all steps, are done. */
-    private static final Duration MAX_SILENCE = Duration.ofHours(2);
 
     /** Parses VOLUME@STATE[:PATH]. */
     static RemotePath parseEarlier(String text, Session session) {
@@ -61,17 +58,8 @@ public final class SnapshotCommands extends CliCommand.Group {
         return path;
     }
 
-    private static String url(String snapshot) {
-        RemotePath path = parseSnapshot(snapshot, true);
-        return path.volumeUrl() + "/snapshots/" + PercentCoding.encode(path.state());
-    }
-
-    private static ApiRequest post(String url, Map<String, ?> body) {
-        return ApiRequest.of("POST", url).json(body).notIdempotent().maxSilence(MAX_SILENCE);
-    }
-
-    private static String fullName(JsonNode snapshot) {
-        return snapshot.path("volume").asText() + "@" + snapshot.path("name").asText();
+    private static String fullName(SnapshotInfo snapshot) {
+        return snapshot.volume() + "@" + snapshot.name();
     }
 
     @Command(name = "create", description = "Creates a snapshot. It takes no space until the volume changes.")
@@ -90,23 +78,21 @@ public final class SnapshotCommands extends CliCommand.Group {
                 return createOfAll();
             }
             RemotePath path = parseSnapshot(place, false);
-            Map<String, String> body = path.state().isEmpty() ? Map.of() : Map.of("name", path.state());
-            JsonNode snapshot = session.client().send(post(path.volumeUrl() + "/snapshots", body));
+            SnapshotInfo snapshot = session.client().snapshots(path.volume()).create(Strings.emptyToNull(path.state()));
             session.printAnswer(snapshot, "created snapshot " + fullName(snapshot));
             return ExitCode.DONE;
         }
 
         private ExitCode createOfAll() throws IOException {
-            JsonNode answer = session.client().send(post("/storage/snapshot", Map.of("name", place)));
-            for (JsonNode failed : answer.path("failed")) {
-                session.warn("no snapshot of " + failed.path("volume").asText() + ": "
-                        + failed.path("detail").asText());
+            SnapshotInfo.OfAll answer = session.client().volumes().snapshotAll(place);
+            for (SnapshotInfo.Refusal failed : answer.failed()) {
+                session.warn("no snapshot of " + failed.volume() + ": " + failed.detail());
             }
             session.printAnswer(
                     answer,
                     "created snapshot " + place + " of "
-                            + Units.count(answer.path("items").size(), "volume", "volumes"));
-            return answer.path("failed").isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+                            + Units.count(answer.items().size(), "volume", "volumes"));
+            return answer.failed().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
     }
 
@@ -117,16 +103,16 @@ public final class SnapshotCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            JsonNode snapshots = session.client()
-                    .get(RemotePath.parseVolumeOrPath(volume).volumeUrl() + "/snapshots")
-                    .path("items");
+            List<SnapshotInfo> snapshots = session.client()
+                    .snapshots(RemotePath.parseVolumeOrPath(volume).volume())
+                    .list();
             Table table = new Table().row("NAME", "CREATED", "ENTRIES", "SIZE", "RESOURCE");
             snapshots.forEach(each -> table.row(
-                    each.path("name").asText(),
-                    each.path("createdAt").asText(),
-                    each.path("entries").asLong(),
-                    ByteSize.format(each.path("bytes").asLong()),
-                    each.path("hasResource").asBoolean() ? "yes" : "no"));
+                    each.name(),
+                    each.createdAt(),
+                    each.entries(),
+                    ByteSize.format(each.bytes()),
+                    each.hasResource() ? "yes" : "no"));
             if (session.json()) {
                 session.printJson(snapshots);
             } else {
@@ -143,23 +129,20 @@ public final class SnapshotCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            JsonNode snapshot = session.client().get(url(place));
+            RemotePath path = parseSnapshot(place, true);
+            SnapshotInfo snapshot = session.client().snapshots(path.volume()).get(path.state());
             if (session.json()) {
                 session.printJson(snapshot);
                 return ExitCode.DONE;
             }
-            String bound = snapshot.path("exclusiveBytesComplete").asBoolean() ? "" : "at least ";
+            String bound = snapshot.exclusiveBytesComplete() ? "" : "at least ";
             session.print(new Table()
                     .row("name", fullName(snapshot))
-                    .row("created", snapshot.path("createdAt").asText())
-                    .row("version", snapshot.path("version").asText())
-                    .row("entries", snapshot.path("entries").asLong())
-                    .row("size", ByteSize.format(snapshot.path("bytes").asLong()))
-                    .row(
-                            "exclusive",
-                            bound
-                                    + ByteSize.format(
-                                            snapshot.path("exclusiveBytes").asLong()) + " on each replica"));
+                    .row("created", snapshot.createdAt())
+                    .row("version", snapshot.version())
+                    .row("entries", snapshot.entries())
+                    .row("size", ByteSize.format(snapshot.bytes()))
+                    .row("exclusive", bound + ByteSize.format(snapshot.exclusiveBytes()) + " on each replica"));
             return ExitCode.DONE;
         }
     }
@@ -186,20 +169,19 @@ public final class SnapshotCommands extends CliCommand.Group {
         @Override
         protected ExitCode run() throws IOException {
             RemotePath path = parseEarlier(place, session);
-            ApiClient api = session.client();
+            MoorageApi api = session.client();
             if (new RemoteFiles(api).requireDirectoryOrFile(path)) {
                 path = path.directory();
             }
-            Map<String, Object> body = new HashMap<>(Map.of("from", path.state(), "path", path.key()));
-            body.put("undoSnapshot", undoSnapshot);
-            JsonNode result = api.send(post(path.volumeUrl() + "/restore", body));
+            StateRestore.Result result = api.snapshots(path.volume())
+                    .restore(new StateRestore(path.state(), path.key(), undoSnapshot, null));
             session.printAnswer(
                     result,
-                    result.hasNonNull("undoSnapshot")
-                            ? "restored " + path + " (" + result.path("added") + " added, " + result.path("changed")
-                                    + " changed, " + result.path("removed") + " removed); the former state is snapshot "
+                    result.undoSnapshot() != null
+                            ? "restored " + path + " (" + result.added() + " added, " + result.changed()
+                                    + " changed, " + result.removed() + " removed); the former state is snapshot "
                                     + path.volume() + "@"
-                                    + result.path("undoSnapshot").asText()
+                                    + result.undoSnapshot()
                             : "nothing to restore from " + path);
             return ExitCode.DONE;
         }
@@ -212,7 +194,8 @@ public final class SnapshotCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            session.client().delete(ApiRequest.of("DELETE", url(place)));
+            RemotePath path = parseSnapshot(place, true);
+            session.client().snapshots(path.volume()).delete(path.state());
             session.printAnswer(Map.of("removed", place), "deleted snapshot " + place);
             return ExitCode.DONE;
         }

@@ -1,14 +1,16 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Table;
 import io.moorage.cli.Units;
 import io.moorage.cli.cluster.SupervisorCheck;
-import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.ByteSize;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.JobInfo;
+import io.moorage.sdk.model.NodeStatus;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -84,12 +86,11 @@ public final class StatusCommand extends CliCommand {
                 || (report.supervisor() != null && report.supervisor().pid() == null)) {
             return List.of();
         }
-        JsonNode answer;
+        JobInfo.Listing answer;
         try {
-            answer = session.client()
-                    .withoutRetries()
-                    .send(ApiRequest.of("GET", ListedJob.PATH).maxSilence(JOBS_TIMEOUT));
-        } catch (Failure e) {
+            answer = session.client().cluster().probing(JOBS_TIMEOUT).jobs(null, null, false);
+        } catch (Failure | ApiException caught) {
+            Failure e = Failure.from(caught);
             if (e.exitCode() != ExitCode.UNAVAILABLE) {
                 // An older server, or a user without the right.
                 return List.of();
@@ -101,7 +102,7 @@ public final class StatusCommand extends CliCommand {
         }
         Instant limit = Instant.now().minus(JOB_PATIENCE);
         List<String> failing = ListedJob.allOf(answer).stream()
-                .filter(job -> job.text("state").equals("retrying")
+                .filter(job -> job.json().state().equals("retrying")
                         && job.failingSince().filter(limit::isAfter).isPresent())
                 .map(job -> job.title() + " " + job.obstacle().orElse(""))
                 .toList();
@@ -150,55 +151,52 @@ public final class StatusCommand extends CliCommand {
         List<ClusterReport.ProcessReport> processes = new ArrayList<>(report.nodes());
         processes.addAll(report.otherProcesses());
         for (ClusterReport.ProcessReport process : processes) {
-            JsonNode node = process.node();
+            NodeStatus node = process.node();
             boolean known = process.hasReport();
             table.row(
                     process.name(),
                     process.pid() == null ? "-" : process.pid(),
-                    process.state() + (node.path("cordoned").asBoolean() ? ", cordoned" : ""),
+                    process.state() + (node != null && node.cordoned() ? ", cordoned" : ""),
                     process.address(),
                     known ? process.leads() + " of " + process.groups() : "-",
                     known ? process.lag() : "-",
                     known ? process.missingExtents() : "-",
                     known ? ByteSize.format(process.storedBytes()) : "-",
-                    known
-                            ? ByteSize.format(node.path("freeBytes").asLong()) + " of "
-                                    + ByteSize.format(node.path("capacityBytes").asLong())
-                            : "-");
+                    known ? ByteSize.format(node.freeBytes()) + " of " + ByteSize.format(node.capacityBytes()) : "-");
         }
         return table;
     }
 
-    private static Table volumes(List<JsonNode> volumes) {
+    private static Table volumes(List<VolumeInfo> volumes) {
         Table table = new Table().row("VOLUME", "STATUS", "ENTRIES", "SIZE", "REPLICAS");
-        for (JsonNode volume : volumes) {
+        for (VolumeInfo volume : volumes) {
             List<String> replicas = new ArrayList<>();
-            volume.path("status").path("replicas").forEach(replica -> replicas.add(describeReplica(replica)));
+            volume.status().replicas().forEach(replica -> replicas.add(describeReplica(replica)));
             table.row(
-                    volume.path("name").asText(),
-                    volume.path("status").path("phase").asText(),
-                    volume.path("usage").path("entries").asLong(),
-                    ByteSize.format(volume.path("usage").path("bytes").asLong()),
+                    volume.name(),
+                    volume.status().phase(),
+                    volume.usage().entries(),
+                    ByteSize.format(volume.usage().bytes()),
                     String.join(", ", replicas));
         }
         return table;
     }
 
     /** Describes a replica, as in "node-1 leader" or "node-2 follower (catching-up, 17 behind)". */
-    static String describeReplica(JsonNode replica) {
+    static String describeReplica(VolumeInfo.Replica replica) {
         List<String> remarks = new ArrayList<>();
-        String state = replica.path("state").asText();
+        String state = replica.state();
         if (!state.equals("ready")) {
             remarks.add(state);
         }
-        if (replica.path("lag").asLong() > 0) {
-            remarks.add(replica.path("lag").asLong() + " behind");
+        if (replica.lag() > 0) {
+            remarks.add(replica.lag() + " behind");
         }
-        if (replica.path("missingExtents").asLong() > 0) {
-            remarks.add(replica.path("missingExtents").asLong() + " extents missing");
+        if (replica.missingExtents() > 0) {
+            remarks.add(replica.missingExtents() + " extents missing");
         }
-        return replica.path("node").asText()
-                + (state.equals("unreachable") ? "" : " " + replica.path("role").asText())
+        return replica.node()
+                + (state.equals("unreachable") ? "" : " " + replica.role())
                 + (remarks.isEmpty() ? "" : " (" + String.join(", ", remarks) + ")");
     }
 }

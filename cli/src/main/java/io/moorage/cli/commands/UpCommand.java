@@ -11,7 +11,6 @@ import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.cluster.S3Domains;
 import io.moorage.cli.process.ManagedProcess;
-import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.Reasons;
 import java.io.Closeable;
 import java.io.IOException;
@@ -173,8 +172,7 @@ public final class UpCommand extends CliCommand {
                             () -> client.changeS3Domains(domains, READY_TIMEOUT));
         }
         if (volume != null) {
-            session.client()
-                    .send(ApiRequest.of("POST", "/storage/volumes?wait=30s").json(Map.of("name", volume)));
+            session.client().volumes().create(volume);
         }
         return cluster;
     }

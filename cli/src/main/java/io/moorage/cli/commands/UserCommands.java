@@ -1,22 +1,21 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.base.Strings;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Table;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.rest.AccessKey;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.model.Items;
+import io.moorage.sdk.model.RequestRates;
+import io.moorage.sdk.model.UserInfo;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,7 +31,6 @@ import picocli.CommandLine.Parameters;
             UserCommands.Rm.class
         })
 public final class UserCommands extends CliCommand.Group {
-    private static final String PATH = "/storage/users";
 
     @Command(
             name = "create",
@@ -72,44 +70,30 @@ public final class UserCommands extends CliCommand.Group {
             if (grants.isEmpty() && clusterRole == null) {
                 throw Failure.usage("say what " + name + " may do, with --grant VOLUME:ACCESS or --cluster-role ROLE");
             }
-            Map<String, Object> body = new LinkedHashMap<>();
-            body.put("name", name);
-            body.put("grants", grants.stream().map(Create::parseGrant).toList());
-            if (clusterRole != null) {
-                body.put("clusterRole", clusterRole);
-            }
-            if (importKey != null) {
-                AccessKey key = AccessKey.read(importKey);
-                body.put("accessKeyId", key.id());
-                body.put("secretAccessKey", key.secret());
-            }
-            rateLimits.addTo(body);
-            JsonNode user = session.client().send(ApiRequest.of("POST", PATH).json(body));
+            List<UserInfo.Grant> rights =
+                    grants.stream().map(Create::parseGrant).toList();
+            AccessKey key = importKey == null ? new AccessKey(null, null) : AccessKey.read(importKey);
+            UserInfo.Request body =
+                    new UserInfo.Request(name, clusterRole, rights, rateLimits.changes(), key.id(), key.secret());
+            UserInfo user = session.client().users().create(body);
             if (session.json()) {
                 session.printJson(user);
             } else {
                 // In the form that shells and the AWS tools read.
-                session.print("AWS_ACCESS_KEY_ID=" + user.path("accessKeyId").asText());
-                session.print(
-                        "AWS_SECRET_ACCESS_KEY=" + user.path("secretAccessKey").asText());
+                session.print("AWS_ACCESS_KEY_ID=" + user.accessKeyId());
+                session.print("AWS_SECRET_ACCESS_KEY=" + user.secretAccessKey());
             }
             return ExitCode.DONE;
         }
 
-        private static Map<String, String> parseGrant(String grant) {
+        private static UserInfo.Grant parseGrant(String grant) {
             Matcher matcher = GRANT.matcher(grant);
             if (!matcher.matches()) {
                 throw Failure.usage("--grant is '" + grant
                         + "'; write VOLUME:ACCESS or VOLUME/PREFIX:ACCESS, where ACCESS is ReadOnly,"
                         + " ReadWrite, Admin or Owner");
             }
-            Map<String, String> json = new LinkedHashMap<>();
-            json.put("volume", matcher.group(1));
-            if (matcher.group(2) != null) {
-                json.put("prefix", matcher.group(2));
-            }
-            json.put("access", matcher.group(3));
-            return json;
+            return new UserInfo.Grant(matcher.group(1), Strings.nullToEmpty(matcher.group(2)), matcher.group(3));
         }
     }
 
@@ -117,20 +101,20 @@ public final class UserCommands extends CliCommand.Group {
     static final class Ls extends CliCommand {
         @Override
         protected ExitCode run() throws IOException {
-            JsonNode users = session.client().get(PATH);
+            Items<UserInfo> users = new Items<>(session.client().users().list());
             if (session.json()) {
                 session.printJson(users);
                 return ExitCode.DONE;
             }
             Table table = new Table().row("NAME", "ACCESS KEY", "SUSPENDED", "CLUSTER ROLE", "GRANTS", "RATE LIMITS");
-            for (JsonNode user : users.path("items")) {
+            for (UserInfo user : users.items()) {
                 table.row(
-                        user.path("name").asText(),
-                        user.path("accessKeyId").asText(),
-                        user.path("suspended").asBoolean() ? "yes" : "no",
-                        user.path("clusterRole").asText("None"),
-                        grants(user),
-                        RateLimitOptions.describe(user));
+                        user.name(),
+                        user.accessKeyId(),
+                        user.suspended() ? "yes" : "no",
+                        user.clusterRole(),
+                        grants(user.grants()),
+                        RateLimitOptions.describe(user.rateLimits()));
             }
             session.print(table);
             return ExitCode.DONE;
@@ -149,28 +133,21 @@ public final class UserCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            Map<String, Object> changes = new LinkedHashMap<>();
-            rateLimits.addTo(changes);
-            if (changes.isEmpty()) {
+            RequestRates.Changes limits = rateLimits.changes();
+            if (limits == null) {
                 throw Failure.usage("nothing to change: give --requests-per-second or --bytes-per-second");
             }
-            JsonNode user = session.client()
-                    .send(ApiRequest.of("PATCH", PATH + "/" + PercentCoding.encodePath(name))
-                            .json(changes));
+            UserInfo user = session.client().users().update(name, new UserInfo.Changes(null, null, null, null, limits));
             session.printAnswer(user, "user " + name + " is changed");
             return ExitCode.DONE;
         }
     }
 
     /** Returns the grants in the form of the option --grant. */
-    private static String grants(JsonNode user) {
-        List<String> grants = new ArrayList<>();
-        for (JsonNode grant : user.path("grants")) {
-            String prefix = grant.path("prefix").asText("");
-            grants.add(grant.path("volume").asText() + (prefix.isEmpty() ? "" : "/" + prefix) + ":"
-                    + grant.path("access").asText());
-        }
-        return grants.isEmpty() ? "-" : String.join(" ", grants);
+    private static String grants(List<UserInfo.Grant> grants) {
+        return grants.isEmpty()
+                ? "-"
+                : grants.stream().map(UserInfo.Grant::text).collect(Collectors.joining(" "));
     }
 
     @Command(name = "rm", description = "Deletes a user. The user's keys are refused within seconds.")
@@ -182,7 +159,7 @@ public final class UserCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            session.client().delete(ApiRequest.of("DELETE", PATH + "/" + PercentCoding.encodePath(name)));
+            session.client().users().delete(name);
             session.printAnswer(new Result(name, true), "user " + name + " is deleted");
             return ExitCode.DONE;
         }
@@ -192,17 +169,17 @@ public final class UserCommands extends CliCommand.Group {
     public static final class Whoami extends CliCommand {
         @Override
         protected ExitCode run() throws IOException {
-            JsonNode user = session.client().get("/storage/whoami");
+            UserInfo.Sender user = session.client().users().whoami();
             if (session.json()) {
                 session.printJson(user);
                 return ExitCode.DONE;
             }
             session.print(new Table()
-                    .row("NAME", user.path("name").asText())
-                    .row("CLUSTER ROLE", user.path("clusterRole").asText())
-                    .row("GRANTS", grants(user))
-                    .row("RATE LIMITS", RateLimitOptions.describe(user))
-                    .row("CREDENTIAL", user.path("credential").asText()));
+                    .row("NAME", user.name())
+                    .row("CLUSTER ROLE", user.clusterRole())
+                    .row("GRANTS", grants(user.grants()))
+                    .row("RATE LIMITS", RateLimitOptions.describe(user.rateLimits()))
+                    .row("CREDENTIAL", user.credential()));
             return ExitCode.DONE;
         }
     }
@@ -236,17 +213,14 @@ public final class UserCommands extends CliCommand.Group {
                 throw Failure.usage("the action is '" + action + "'; it must be read, write or admin");
             }
             RemotePath remote = RemotePath.parse(path);
-            JsonNode answer = session.client()
-                    .get("/storage/users/" + PercentCoding.encodePath(user) + "/access?action=" + action + "&volume="
-                            + PercentCoding.encode(remote.volume()) + "&key=" + PercentCoding.encode(remote.key()));
-            boolean allowed = answer.path("allowed").asBoolean();
+            UserInfo.Verdict answer = session.client().users().may(user, action, remote.volume(), remote.key());
+            boolean allowed = answer.allowed();
             if (session.json()) {
                 session.printJson(answer);
             } else {
-                session.print((allowed ? "yes: " : "no: ") + answer.path("rule").asText());
-                if (!answer.path("publicAccess").asText().isEmpty()) {
-                    session.print("The volume is public: "
-                            + answer.path("publicAccess").asText());
+                session.print((allowed ? "yes: " : "no: ") + answer.rule());
+                if (!answer.publicAccess().isEmpty()) {
+                    session.print("The volume is public: " + answer.publicAccess());
                 }
             }
             return allowed ? ExitCode.DONE : ExitCode.CONFLICT;

@@ -1,21 +1,25 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Comparators;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
 import io.moorage.cli.Table;
 import io.moorage.cli.Units;
-import io.moorage.cli.rest.ApiClient.Answer;
-import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.ByteSize;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.VolumesClient;
+import io.moorage.sdk.http.ApiClient.Answer;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.CheckReport;
+import io.moorage.sdk.model.NewVolume;
+import io.moorage.sdk.model.VolumeChanges;
+import io.moorage.sdk.model.VolumeChangesBuilder;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,40 +49,30 @@ import picocli.CommandLine.Parameters;
             VolumeCommands.Rm.class
         })
 public final class VolumeCommands extends CliCommand.Group {
-    static final String VOLUMES = "/storage/volumes";
-    /** The change is recorded, and the operator has yet to carry it out. */
-    private static final int ACCEPTED = 202;
+    static final Duration WAIT = Duration.ofSeconds(10);
+    private static final Duration LONG_WAIT = Duration.ofSeconds(30);
 
-    static String path(String name) {
-        return VOLUMES + "/" + PercentCoding.encodePath(name);
-    }
-
-    static String reason(JsonNode volume) {
-        return volume.path("status").path("reason").asText();
+    static String reason(VolumeInfo volume) {
+        return volume.status().reason();
     }
 
     static String checkAgain(Session session, String name) {
         return "; check again with `" + session.moorage() + " volume show " + name + "`";
     }
 
-    /** The query parameter that makes the API server wait for a change: for --timeout, but at most 30 s. */
-    static String waitParameter(Duration timeout) {
-        return "wait=" + Math.min(timeout.toSeconds(), 30) + "s";
-    }
-
-    private static String describeTree(JsonNode tree) {
-        if (!tree.path("ready").asBoolean()) {
+    private static String describeTree(VolumeInfo.Tree tree) {
+        if (!tree.ready()) {
             return "soon: its keys are being arranged as a tree";
         }
-        long misfits = tree.path("misfits").asLong();
+        long misfits = tree.misfits();
         return misfits == 0
                 ? "yes"
                 : "yes; " + Units.count(misfits, "key", "keys") + " did not fit into the tree, see `moorage fsck`";
     }
 
-    private static String quota(JsonNode quota) {
-        long bytes = quota.path("bytes").asLong();
-        long entries = quota.path("entries").asLong();
+    private static String quota(VolumeInfo.Quota quota) {
+        long bytes = quota.bytes();
+        long entries = quota.entries();
         if (bytes == 0 && entries == 0) {
             return "-";
         }
@@ -137,41 +131,25 @@ public final class VolumeCommands extends CliCommand.Group {
         @Mixin
         private RateLimitOptions rateLimits;
 
-        Map<String, Object> json() {
-            Map<String, Object> json = new LinkedHashMap<>();
-            Map<String, Object> quotas = new LinkedHashMap<>();
-            if (quota != null) {
-                quotas.put("bytes", Units.parseSize("--quota", quota));
-            }
-            if (quotaEntries != null) {
-                quotas.put("entries", quotaEntries);
-            }
-            if (!quotas.isEmpty()) {
-                json.put("quota", quotas);
-            }
-            rateLimits.addTo(json);
-            if (consistency != null) {
-                json.put("consistency", consistency);
-            }
-            if (compression != null) {
-                json.put("compression", compression);
-            }
-            if (deduplication != null) {
-                json.put("deduplication", deduplication);
-            }
-            if (erasureCoding != null) {
-                json.put("erasureCoding", erasureCoding);
-            }
-            if (mountable) {
-                json.put("mountable", true);
-            }
-            if (historyWindow != null) {
-                json.put("historyWindowSeconds", historyWindow.plusMillis(999).toSeconds());
-            }
-            if (labels != null) {
-                json.put("labels", labels);
-            }
-            return json;
+        VolumeChanges changes() {
+            Long bytes = quota == null ? null : Units.parseSize("--quota", quota);
+            return VolumeChangesBuilder.builder()
+                    .quota(
+                            bytes == null && quotaEntries == null
+                                    ? null
+                                    : new VolumeChanges.NewQuota(bytes, quotaEntries))
+                    .rateLimits(rateLimits.changes())
+                    .consistency(consistency)
+                    .compression(compression)
+                    .deduplication(deduplication)
+                    .erasureCoding(erasureCoding)
+                    .mountable(mountable ? Boolean.TRUE : null)
+                    .historyWindowSeconds(
+                            historyWindow == null
+                                    ? null
+                                    : historyWindow.plusMillis(999).toSeconds())
+                    .labels(labels)
+                    .build();
         }
     }
 
@@ -196,22 +174,17 @@ public final class VolumeCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            Map<String, Object> body = new LinkedHashMap<>();
-            body.put("name", name);
-            if (replicas != null) {
-                body.put("replicas", replicas);
-            }
-            body.putAll(settings.json());
+            VolumeChangesBuilder changes = VolumeChangesBuilder.builder(settings.changes());
             Optional<WrappingKeySecret> key = keys.secret(session, name);
-            key.ifPresent(secret -> body.put("encryption", Map.of("keySecret", secret.name())));
+            key.ifPresent(secret -> changes.encryption(new VolumeChanges.KeyChoice(secret.name(), null)));
+            NewVolume body = NewVolume.named(name).withReplicas(replicas).withSettings(changes.build());
             // An encrypted volume needs a new group.
-            ApiRequest request = ApiRequest.of("POST", VOLUMES + (key.isPresent() ? "?wait=30s" : ""))
-                    .json(body);
-            Answer<JsonNode> answer =
-                    key.isPresent() ? key.get().send(request) : session.client().exchange(request);
-            JsonNode volume = answer.body();
-            if (answer.status() == ACCEPTED) {
-                if (key.isEmpty() || volume.at("/status/phase").asText().equals("Pending")) {
+            Answer<VolumeInfo> answer = key.isPresent()
+                    ? key.get().send(volumes -> volumes.create(body, LONG_WAIT))
+                    : session.client().volumes().create(body, WAIT);
+            VolumeInfo volume = answer.body();
+            if (!answer.isInEffect()) {
+                if (key.isEmpty() || volume.isPending()) {
                     session.printAnswer(
                             volume,
                             "volume " + name + " is not ready yet: " + reason(volume) + checkAgain(session, name));
@@ -220,14 +193,14 @@ public final class VolumeCommands extends CliCommand.Group {
                 // It has adopted data, which is being encrypted.
                 volume = new EncryptionWait(session, name, timeout()).await(volume, state -> true);
             }
-            long entries = volume.at("/usage/entries").asLong();
+            long entries = volume.usage().entries();
             session.printAnswer(
                     volume,
                     answer.status() != HttpURLConnection.HTTP_OK && entries > 0
                             ? "volume " + name + " is back with " + Units.count(entries, "entry", "entries")
                                     + "; see its settings: " + session.moorage() + " volume show " + name
                             : "volume " + name + " has "
-                                    + Units.count(volume.path("replicas").asLong(), "replica", "replicas")
+                                    + Units.count(volume.replicas(), "replica", "replicas")
                                     + "; store a file in it: " + session.moorage() + " put FILE " + name + ":");
             return ExitCode.DONE;
         }
@@ -243,35 +216,34 @@ public final class VolumeCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            JsonNode volumes = session.client()
-                    .get(VOLUMES + (deleted ? "?deleted=true" : ""))
-                    .path("items");
+            VolumesClient client = session.client().volumes();
+            List<VolumeInfo> volumes = deleted ? client.listDeleted() : client.list();
             if (session.json()) {
                 session.printJson(volumes);
                 return ExitCode.DONE;
             }
             if (deleted) {
                 Table table = new Table().row("NAME", "ENTRIES", "SIZE", "STATUS");
-                for (JsonNode volume : volumes) {
+                for (VolumeInfo volume : volumes) {
                     table.row(
-                            volume.path("name").asText(),
-                            volume.path("usage").path("entries").asLong(),
-                            ByteSize.format(volume.path("usage").path("bytes").asLong()),
+                            volume.name(),
+                            volume.usage().entries(),
+                            ByteSize.format(volume.usage().bytes()),
                             reason(volume));
                 }
                 session.print(table);
                 return ExitCode.DONE;
             }
             Table table = new Table().row("NAME", "STATUS", "REPLICAS", "ENTRIES", "SIZE", "QUOTA", "CONSISTENCY");
-            for (JsonNode volume : volumes) {
+            for (VolumeInfo volume : volumes) {
                 table.row(
-                        volume.path("name").asText(),
-                        volume.path("status").path("phase").asText(),
-                        volume.path("replicas").asInt(),
-                        volume.path("usage").path("entries").asLong(),
-                        ByteSize.format(volume.path("usage").path("bytes").asLong()),
-                        quota(volume.path("quota")),
-                        volume.path("consistency").asText());
+                        volume.name(),
+                        volume.status().phase(),
+                        volume.replicas(),
+                        volume.usage().entries(),
+                        ByteSize.format(volume.usage().bytes()),
+                        quota(volume.quota()),
+                        volume.consistency());
             }
             session.print(table);
             if (volumes.isEmpty()) {
@@ -288,67 +260,56 @@ public final class VolumeCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            JsonNode volume = session.client().get(path(name));
+            VolumeInfo volume = session.client().volumes().get(name);
             if (session.json()) {
                 session.printJson(volume);
                 return ExitCode.DONE;
             }
-            JsonNode usage = volume.path("usage");
-            JsonNode status = volume.path("status");
+            VolumeInfo.Usage usage = volume.usage();
+            VolumeInfo.Status status = volume.status();
             Table table = new Table()
-                    .row("name", volume.path("name").asText())
-                    .row(
-                            "status",
-                            status.path("phase").asText() + (reason(volume).isEmpty() ? "" : ": " + reason(volume)))
-                    .row("entries", usage.path("entries").asLong())
-                    .row("size", ByteSize.format(usage.path("bytes").asLong()))
+                    .row("name", volume.name())
+                    .row("status", status.phase() + (reason(volume).isEmpty() ? "" : ": " + reason(volume)))
+                    .row("entries", usage.entries())
+                    .row("size", ByteSize.format(usage.bytes()))
                     .row(
                             "stored",
-                            ByteSize.format(usage.path("storedBytes").asLong())
-                                    + (volume.at("/redundancy/codedBytes").asLong() > 0
+                            ByteSize.format(usage.storedBytes())
+                                    + (volume.redundancy() != null
+                                                    && volume.redundancy().codedBytes() > 0
                                             ? " before copies and parity"
                                             : " on each replica"))
-                    .row("quota", quota(volume.path("quota")))
-                    .row("rate limits", RateLimitOptions.describe(volume))
-                    .row("consistency", volume.path("consistency").asText())
-                    .row("versioning", volume.path("versioning").asText())
-                    .row("compression", volume.path("compression").asText())
-                    .row("deduplication", volume.path("deduplication").asBoolean() ? "on" : "off")
+                    .row("quota", quota(volume.quota()))
+                    .row("rate limits", RateLimitOptions.describe(volume.rateLimits()))
+                    .row("consistency", volume.consistency())
+                    .row("versioning", volume.versioning())
+                    .row("compression", volume.compression())
+                    .row("deduplication", volume.deduplication() ? "on" : "off")
                     .row("erasure coding", RedundancyText.coding(volume))
                     .row("may lose", RedundancyText.losses(volume))
-                    .row("created", volume.path("createdAt").asText())
-                    .row("group", volume.path("group").asText());
-            if (volume.path("mountable").asBoolean()) {
-                table.row("mountable", describeTree(volume.path("tree")));
+                    .row("created", volume.createdAt())
+                    .row("group", volume.group());
+            if (volume.mountable()) {
+                table.row("mountable", describeTree(volume.tree()));
             }
-            if (usage.path("coldBytes").asLong() > 0) {
-                table.row("cold", ByteSize.format(usage.path("coldBytes").asLong()) + " in a cold store");
+            if (usage.coldBytes() > 0) {
+                table.row("cold", ByteSize.format(usage.coldBytes()) + " in a cold store");
             }
-            if (usage.path("outdatedExtents").asLong() > 0) {
-                table.row(
-                        "rewriting",
-                        usage.path("outdatedExtents") + " of " + usage.path("extents") + " extents are left");
+            if (usage.outdatedExtents() > 0) {
+                table.row("rewriting", usage.outdatedExtents() + " of " + usage.extents() + " extents are left");
             }
-            if (usage.path("borrowedBytes").asLong() > 0) {
-                table.row(
-                        "borrowed", ByteSize.format(usage.path("borrowedBytes").asLong()) + ", stored by its source");
+            if (usage.borrowedBytes() > 0) {
+                table.row("borrowed", ByteSize.format(usage.borrowedBytes()) + ", stored by its source");
             }
-            if (volume.has("encryption")) {
-                table.row("encryption", volume.at("/encryption/message").asText());
+            if (volume.encryption() != null) {
+                table.row("encryption", volume.encryption().message());
             }
-            if (volume.hasNonNull("historySince")) {
-                Duration window =
-                        Duration.ofSeconds(volume.path("historyWindowSeconds").asLong());
-                table.row(
-                        "history",
-                        Units.duration(window) + ", back to "
-                                + volume.path("historySince").asText());
+            if (volume.historySince() != null) {
+                Duration window = Duration.ofSeconds(volume.historyWindowSeconds());
+                table.row("history", Units.duration(window) + ", back to " + volume.historySince());
             }
-            volume.path("labels")
-                    .properties()
-                    .forEach(label -> table.row(
-                            "label", label.getKey() + "=" + label.getValue().asText()));
-            status.path("replicas").forEach(replica -> table.row("replica", StatusCommand.describeReplica(replica)));
+            volume.labels().entrySet().forEach(label -> table.row("label", label.getKey() + "=" + label.getValue()));
+            status.replicas().forEach(replica -> table.row("replica", StatusCommand.describeReplica(replica)));
             session.print(table);
             return ExitCode.DONE;
         }
@@ -364,15 +325,14 @@ public final class VolumeCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            Map<String, Object> changes = settings.json();
-            if (changes.isEmpty()) {
+            VolumeChanges changes = settings.changes();
+            if (changes.equals(VolumeChanges.NONE)) {
                 throw Failure.usage(
                         "nothing to change: give --quota, --quota-entries, --requests-per-second, --bytes-per-second, --consistency, --compression, --deduplication, --erasure-coding, --mountable, --history-window or --label");
             }
-            Answer<JsonNode> answer = session.client()
-                    .exchange(ApiRequest.of("PATCH", path(name) + "?" + waitParameter(timeout()))
-                            .json(changes));
-            boolean done = answer.status() != ACCEPTED;
+            Answer<VolumeInfo> answer =
+                    session.client().volumes().update(name, changes, Comparators.min(timeout(), LONG_WAIT));
+            boolean done = answer.isInEffect();
             session.printAnswer(
                     answer.body(),
                     done
@@ -398,26 +358,24 @@ public final class VolumeCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            List<JsonNode> files = new ArrayList<>();
+            List<CheckReport.DamagedFile> files = new ArrayList<>();
             Set<String> silent = new TreeSet<>();
-            JsonNode page;
+            CheckReport.Unreadable page;
             String after = "";
             do {
-                page = session.client().get(path(name) + "/unreadable?startAfter=" + PercentCoding.encode(after));
-                page.path("items").forEach(files::add);
-                page.path("silent").forEach(node -> silent.add(node.asText()));
-                after = page.path("next").asText();
-            } while (page.path("truncated").asBoolean());
+                page = session.client().volumes().unreadable(name, after);
+                page.items().forEach(files::add);
+                page.silent().forEach(node -> silent.add(node));
+                after = page.next();
+            } while (page.truncated());
             if (session.json()) {
                 session.printJson(Map.of("items", files, "silent", silent));
                 return ExitCode.DONE;
             }
             if (!files.isEmpty()) {
                 Table table = new Table().row("LOST", "SIZE", "KEY");
-                files.forEach(file -> table.row(
-                        ByteSize.format(file.path("lostBytes").asLong()),
-                        ByteSize.format(file.path("size").asLong()),
-                        file.path("key").asText()));
+                files.forEach(
+                        file -> table.row(ByteSize.format(file.lostBytes()), ByteSize.format(file.size()), file.key()));
                 session.print(table);
             }
             session.info(Units.count(files.size(), "file", "files") + " of volume " + name + " cannot be read");
@@ -441,15 +399,15 @@ public final class VolumeCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            JsonNode remaining;
+            VolumeInfo remaining;
             try {
-                remaining = session.client().delete(ApiRequest.of("DELETE", path(name) + "?force=" + force));
-            } catch (Failure e) {
-                throw e.problem().equals("not-empty")
+                remaining = session.client().volumes().delete(name, force).orElse(null);
+            } catch (ApiException e) {
+                throw e.code().equals("not-empty")
                         ? e.withMessage(e.getMessage() + "; --force deletes the volume with everything in it")
                         : e;
             }
-            boolean removed = !remaining.isObject();
+            boolean removed = remaining == null;
             session.printAnswer(
                     new Result(name, removed),
                     "volume " + name

@@ -1,15 +1,17 @@
 package io.moorage.cli.commands;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
 import io.moorage.cli.cluster.LocalClusterClient;
-import io.moorage.cli.rest.ApiClient.Answer;
-import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.DataKey;
+import io.moorage.sdk.VolumesClient;
+import io.moorage.sdk.http.ApiClient.Answer;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -51,15 +53,16 @@ final class WrappingKeySecret {
     }
 
     /** Sends the request that names this Secret. */
-    Answer<JsonNode> send(ApiRequest request) throws IOException {
+    Answer<VolumeInfo> send(Function<VolumesClient, Answer<VolumeInfo>> request) throws IOException {
         if (!isMissing) {
-            return session.client().exchange(request);
+            return request.apply(session.client().volumes());
         }
         store();
-        Answer<JsonNode> answer;
+        Answer<VolumeInfo> answer;
         try {
-            answer = session.client().exchange(request);
-        } catch (Failure failure) {
+            answer = request.apply(session.client().volumes());
+        } catch (Failure | ApiException caught) {
+            Failure failure = Failure.from(caught);
             if (!isRefusal(failure) || mayBeInUse()) {
                 throw failure.withMessage(
                         failure.getMessage() + "; the new Secret " + name + " stays, because the volume may use it");
@@ -100,12 +103,11 @@ final class WrappingKeySecret {
     /** Another command may have named the Secret meanwhile, or an attempt whose answer was lost. */
     private boolean mayBeInUse() throws IOException {
         try {
-            return session.client()
-                    .get(VolumeCommands.VOLUMES)
-                    .findValuesAsText("keySecret")
-                    .contains(name);
-        } catch (Failure e) {
-            return !isRefusal(e);
+            return session.client().volumes().list().stream()
+                    .map(VolumeInfo::encryption)
+                    .anyMatch(key -> key != null && name.equals(key.keySecret()));
+        } catch (Failure | ApiException e) {
+            return !isRefusal(Failure.from(e));
         }
     }
 

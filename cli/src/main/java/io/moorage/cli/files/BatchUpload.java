@@ -1,23 +1,18 @@
 package io.moorage.cli.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.JsonText;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.cli.rest.RequestBody;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.sdk.FilesClient;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.FileBatch;
+import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.model.WithValue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,26 +45,26 @@ final class BatchUpload {
     record Item(Kind kind, Path source, RemotePath target, Transfers.Task alone) {}
 
     /** @param unsent ownership that the volume does not take */
-    private record Encoded(Item item, ByteString json, int size, Optional<Ownership> unsent) {}
+    private record Encoded(Item item, FileBatch.Item json, int jsonBytes, int size, Optional<Ownership> unsent) {}
 
-    private final ApiClient api;
+    private final MoorageApi api;
     private final FileUpload upload;
     private final OwnershipUpload owners;
     private final Progress progress;
     private final Transfers transfers;
-    private final String url;
+    private final FilesClient files;
     private volatile boolean isSupported = true;
 
     private List<Item> pending = new ArrayList<>();
     private long pendingBytes;
 
-    BatchUpload(ApiClient api, FileUpload upload, Progress progress, Transfers transfers, RemotePath target) {
+    BatchUpload(MoorageApi api, FileUpload upload, Progress progress, Transfers transfers, RemotePath target) {
         this.api = api;
         this.upload = upload;
         this.owners = upload.owners();
         this.progress = progress;
         this.transfers = transfers;
-        this.url = target.volumeUrl() + "/batch";
+        this.files = target.files(api);
         // A server without the route would not read a full batch, and the sender would see a broken connection.
         post(List.of());
     }
@@ -106,13 +101,13 @@ final class BatchUpload {
             Optional<Encoded> encoded = isSupported ? encodeOrFinish(item, existing) : finishAlone(item);
             if (encoded.isPresent()) {
                 // Extended attributes may have made the items larger than they were estimated.
-                if (bytes + encoded.get().json.size() > MAX_BODY_BYTES) {
+                if (bytes + encoded.get().jsonBytes > MAX_BODY_BYTES) {
                     send(batch);
                     batch.clear();
                     bytes = 0;
                 }
                 batch.add(encoded.get());
-                bytes += encoded.get().json.size();
+                bytes += encoded.get().jsonBytes;
             }
         }
         send(batch);
@@ -134,8 +129,8 @@ final class BatchUpload {
             }
         } catch (IOException | RuntimeException e) {
             // Any other failure belongs to this item, and must not drop the rest of its batch.
-            if (e instanceof Failure failure && failure.exitCode() == ExitCode.UNAVAILABLE) {
-                throw failure;
+            if (e instanceof ApiException.Unavailable unavailable) {
+                throw unavailable;
             }
         }
         return finishAlone(item);
@@ -149,15 +144,14 @@ final class BatchUpload {
 
     /** Returns empty if a file has changed since it was added, or while it was read. */
     private Optional<Encoded> encode(Item item) throws IOException {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("key", item.target.key());
         byte[] content = new byte[0];
+        Map<String, String> metadata;
         if (item.kind == Kind.LINK) {
             content = LocalFile.linkTarget(item.source);
-            json.put("metadata", LocalFile.linkMetadata(item.source));
+            metadata = LocalFile.linkMetadata(item.source);
         } else {
             LocalFile before = LocalFile.of(item.source);
-            json.put("metadata", before.metadata());
+            metadata = before.metadata();
             if (item.kind == Kind.FILE) {
                 try (InputStream in = Files.newInputStream(item.source)) {
                     content = in.readNBytes(StoreLimits.MAX_INLINE_BYTES);
@@ -166,30 +160,26 @@ final class BatchUpload {
                         || !LocalFile.of(item.source).equals(before)) {
                     return Optional.empty();
                 }
-                describeContent(item.source, content, json);
             }
         }
-        json.put("content", content);
         Optional<Ownership> ownership = owners.read(item.source, item.kind == Kind.LINK);
         boolean isWanted = ownership.isPresent() && owners.isWanted();
-        if (isWanted) {
-            json.put("posix", ownership.get());
-        }
+        boolean isFile = item.kind == Kind.FILE;
+        FileBatch.Item json = new FileBatch.Item(
+                item.target.key(),
+                WithValue.base64(content),
+                isFile ? Files.probeContentType(item.source) : null,
+                isFile && upload.verifies()
+                        ? WithValue.base64(Hashes.newSha256().digest(content))
+                        : null,
+                metadata,
+                isWanted ? ownership.get().toOwner() : null);
         return Optional.of(new Encoded(
                 item,
-                UnsafeByteOperations.unsafeWrap(JsonText.mapper().writeValueAsBytes(json)),
+                json,
+                Wire.JSON.writeValueAsBytes(json).length,
                 content.length,
                 isWanted ? Optional.empty() : ownership));
-    }
-
-    private void describeContent(Path source, byte[] content, Map<String, Object> json) throws IOException {
-        String type = Files.probeContentType(source);
-        if (type != null) {
-            json.put("contentType", type);
-        }
-        if (upload.verifies()) {
-            json.put("sha256", Hashes.newSha256().digest(content));
-        }
     }
 
     private void send(List<Encoded> batch) {
@@ -197,12 +187,12 @@ final class BatchUpload {
             return;
         }
         transfers.checkNotEnded();
-        JsonNode results = post(batch);
+        List<FileBatch.Result> results = post(batch);
         for (int i = 0; i < batch.size(); i++) {
             Encoded each = batch.get(i);
-            JsonNode result = results.path(i);
-            if (result.path("status").asInt() == 200
-                    && result.path("key").asText().equals(each.item.target.key())) {
+            if (i < results.size()
+                    && results.get(i).status() == 200
+                    && results.get(i).key().equals(each.item.target.key())) {
                 addStored(each);
             } else {
                 finishAlone(each.item);
@@ -221,27 +211,19 @@ final class BatchUpload {
         }
     }
 
-    /** Returns the results; a missing node if the request was refused as a whole. */
-    private JsonNode post(List<Encoded> batch) {
-        ByteString body = ByteString.copyFromUtf8("{\"files\":[");
-        for (int i = 0; i < batch.size(); i++) {
-            body = body.concat(ByteString.copyFromUtf8(i == 0 ? "" : ",")).concat(batch.get(i).json);
-        }
-        body = body.concat(ByteString.copyFromUtf8("]}"));
+    /** Returns the results; none if the request was refused as a whole. */
+    private List<FileBatch.Result> post(List<Encoded> batch) {
         try {
-            return api.send(ApiRequest.of("POST", url)
-                            .header("Content-Type", "application/json")
-                            .body(RequestBody.of(body.toByteArray())))
-                    .path("results");
-        } catch (Failure e) {
-            if (e.exitCode() == ExitCode.UNAVAILABLE) {
+            return files.putAll(batch.stream().map(Encoded::json).toList());
+        } catch (ApiException e) {
+            if (e instanceof ApiException.Unavailable) {
                 throw e;
             }
             // A user without grants may not send an empty batch, but a bucket policy may allow the files.
-            if (!e.problem().equals("forbidden")) {
+            if (!e.code().equals("forbidden")) {
                 isSupported = false;
             }
-            return MissingNode.getInstance();
+            return List.of();
         }
     }
 }

@@ -1,18 +1,16 @@
 package io.moorage.cli.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.cli.rest.SinkSubscriber;
 import io.moorage.protocol.Hashes;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.FileInfo;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -31,13 +29,15 @@ import java.util.function.UnaryOperator;
  * version of the file or not at all. Thread-safe.
  */
 public final class Download {
-    private final ApiClient api;
+    private static final int BUFFER_BYTES = 128 << 10;
+
+    private final MoorageApi api;
     private final RemoteFiles remote;
     private final Progress progress;
     private final boolean verify;
 
     /** @param verify whether to compare the content with the SHA-256 that the server has */
-    public Download(ApiClient api, Progress progress, boolean verify) {
+    public Download(MoorageApi api, Progress progress, boolean verify) {
         this.api = api;
         this.remote = new RemoteFiles(api);
         this.progress = progress;
@@ -46,7 +46,7 @@ public final class Download {
 
     /** Returns the entry of a file. @throws Failure if there is none, or it is a directory */
     public RemoteFiles.Entry find(RemotePath path) {
-        Optional<JsonNode> found = path.isDirectory() ? Optional.empty() : remote.find(path);
+        Optional<FileInfo> found = path.isDirectory() ? Optional.empty() : remote.find(path);
         if (found.isPresent()) {
             return RemoteFiles.Entry.of(found.get());
         }
@@ -75,10 +75,7 @@ public final class Download {
                 tree.place(entry).ifPresent(file -> {
                     wantsContents.set(!skipExisting || !Files.exists(file, LinkOption.NOFOLLOW_LINKS));
                     progress.expect(entry.size());
-                    Source listed = new Source(
-                            source.withKey(entry.key()),
-                            entry,
-                            json.path("content").textValue());
+                    Source listed = new Source(source.withKey(entry.key()), entry, json.content());
                     transfers.submit(shown, () -> fetch(listed, file, transfers, owners, skipExisting));
                 });
             });
@@ -102,10 +99,7 @@ public final class Download {
         try {
             toFile(source, target, owners);
             transfers.addDone(entry.size());
-        } catch (Failure e) {
-            if (e.exitCode() != ExitCode.CONFLICT) {
-                throw e;
-            }
+        } catch (ApiException.ConditionFailed e) {
             // The file was replaced after the directory was listed.
             RemoteFiles.Entry current = find(source.path);
             toFile(source.path, current, target, owners);
@@ -140,17 +134,12 @@ public final class Download {
         try {
             if (entry.isLink()) {
                 ByteArrayOutputStream text = new ByteArrayOutputStream();
-                copy(source, Channels.newChannel(text)::write);
+                copy(source, text);
                 LocalFile.createLink(part, text.toString(StandardCharsets.UTF_8), entry.metadata());
                 owners.restore(part, entry.ownership(), target, () -> {});
             } else {
-                try (FileChannel out =
-                        FileChannel.open(part, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-                    copy(source, bytes -> {
-                        while (bytes.hasRemaining()) {
-                            out.write(bytes);
-                        }
-                    });
+                try (OutputStream out = Files.newOutputStream(part, StandardOpenOption.CREATE_NEW)) {
+                    copy(source, out);
                 }
                 owners.restore(part, entry.ownership(), target, () -> LocalFile.restore(part, entry.metadata(), false));
             }
@@ -163,100 +152,46 @@ public final class Download {
 
     /** Writes a file's content to a stream. */
     public void toStream(RemotePath source, RemoteFiles.Entry entry, OutputStream out) throws IOException {
-        byte[] buffer = new byte[16 * 1024];
-        copy(new Source(source, entry, null), bytes -> {
-            while (bytes.hasRemaining()) {
-                int n = Math.min(buffer.length, bytes.remaining());
-                bytes.get(buffer, 0, n);
-                out.write(buffer, 0, n);
-            }
-        });
+        copy(new Source(source, entry, null), out);
         out.flush();
     }
 
-    private void copy(Source source, SinkSubscriber.Sink sink) throws IOException {
-        Receiver receiver = new Receiver(sink);
-        if (source.content == null) {
-            receive(source.path, source.entry, receiver);
-        } else {
-            receiver.receive(ByteBuffer.wrap(Base64.getDecoder().decode(source.content)));
-        }
-        check(source.path, source.entry, receiver);
-    }
-
-    private void receive(RemotePath source, RemoteFiles.Entry entry, Receiver receiver) {
-        try {
-            api.call(
-                    () -> {
-                        ApiRequest request = ApiRequest.of("GET", source.url()).header("If-Match", entry.etag());
-                        return receiver.received == 0
-                                ? request
-                                : request.header("Range", "bytes=" + receiver.received + "-");
-                    },
-                    (response, activity) -> {
-                        receiver.startAttempt(response.statusCode());
-                        return new SinkSubscriber(receiver::receive, activity);
-                    });
-        } catch (Failure e) {
-            switch (e.problem()) {
-                case "precondition-failed" ->
-                    throw e.withMessage(source + " was replaced while it was read; get it again");
-                case "not-found" -> throw e.withMessage(source + " was removed while it was read");
-                case "range-not-satisfiable" -> {
-                    // After a connection that broke right behind the last byte nothing is left to fetch.
-                    if (receiver.received != entry.size()) {
-                        throw e;
-                    }
+    private void copy(Source source, OutputStream out) throws IOException {
+        MessageDigest digest = Hashes.newSha256();
+        long received = 0;
+        byte[] buffer = new byte[(int) Math.min(BUFFER_BYTES, source.entry.size() + 1)];
+        try (InputStream in = source.content == null
+                ? source.entry.open(source.path.files(api), Long.MAX_VALUE)
+                : new ByteArrayInputStream(Base64.getDecoder().decode(source.content))) {
+            for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+                if (verify) {
+                    digest.update(buffer, 0, count);
                 }
-                default -> throw e;
+                out.write(buffer, 0, count);
+                received += count;
+                progress.moved(count);
             }
+        } catch (ApiException.ConditionFailed e) {
+            throw e.withMessage(source.path + " was replaced while it was read; get it again");
+        } catch (ApiException.NotFound e) {
+            throw e.code().equals("not-found") ? e.withMessage(source.path + " was removed while it was read") : e;
         }
+        check(source.path, source.entry, received, digest);
     }
 
-    private void check(RemotePath source, RemoteFiles.Entry entry, Receiver receiver) {
-        if (receiver.received != entry.size()) {
+    private void check(RemotePath source, RemoteFiles.Entry entry, long received, MessageDigest digest) {
+        if (received != entry.size()) {
             throw Failure.of(
                     ExitCode.FAILED,
-                    source + " has " + entry.size() + " bytes, but " + receiver.received
-                            + " were received; get it again");
+                    source + " has " + entry.size() + " bytes, but " + received + " were received; get it again");
         }
         if (verify
                 && entry.sha256().isPresent()
-                && !MessageDigest.isEqual(entry.sha256().get(), receiver.digest.digest())) {
+                && !MessageDigest.isEqual(entry.sha256().get(), digest.digest())) {
             throw Failure.of(
                     ExitCode.FAILED,
                     "the received content of " + source + " does not match its SHA-256; get it again, and if the error"
                             + " stays, look at `moorage status`");
-        }
-    }
-
-    /** Counts and digests the content over all attempts. */
-    private final class Receiver {
-        private final SinkSubscriber.Sink sink;
-        private final MessageDigest digest = Hashes.newSha256();
-        private long received;
-        private long toSkip;
-
-        Receiver(SinkSubscriber.Sink sink) {
-            this.sink = sink;
-        }
-
-        /** A response without status 206 (Partial Content) starts at the first byte. */
-        void startAttempt(int status) {
-            toSkip = status == 206 ? 0 : received;
-        }
-
-        void receive(ByteBuffer bytes) throws IOException {
-            int skip = (int) Math.min(toSkip, bytes.remaining());
-            toSkip -= skip;
-            bytes.position(bytes.position() + skip);
-            int size = bytes.remaining();
-            if (verify) {
-                digest.update(bytes.duplicate());
-            }
-            sink.write(bytes);
-            received += size;
-            progress.moved(size);
         }
     }
 }

@@ -1,18 +1,16 @@
 package io.moorage.cli.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.cli.rest.RequestBody;
-import io.moorage.cli.rest.TransferActivity;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.WriteOptions;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.model.FileInfo;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.http.HttpRequest.BodyPublisher;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -22,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class FileUpload {
     private static final int MAX_ATTEMPTS = 3;
 
-    private final ApiClient api;
+    private final MoorageApi api;
     private final Progress progress;
     private final OwnershipUpload owners;
     private final boolean verify;
@@ -32,7 +30,7 @@ public final class FileUpload {
      * @param verify whether to send the SHA-256, which the server compares and keeps
      * @param skipExisting whether to leave out files that are stored already
      */
-    public FileUpload(ApiClient api, Progress progress, boolean verify, boolean skipExisting, OwnershipUpload owners) {
+    public FileUpload(MoorageApi api, Progress progress, boolean verify, boolean skipExisting, OwnershipUpload owners) {
         this.owners = owners;
         this.api = api;
         this.progress = progress;
@@ -41,13 +39,13 @@ public final class FileUpload {
     }
 
     /** @return the stored entry; empty if the file was stored already */
-    public Optional<JsonNode> put(Path source, RemotePath target) throws IOException {
+    public Optional<FileInfo> put(Path source, RemotePath target) throws IOException {
         for (int attempt = 1; ; attempt++) {
             LocalFile before = LocalFile.of(source);
             if (skipExisting && isStored(source, new RemoteFiles(api).find(target))) {
                 return Optional.empty();
             }
-            Optional<JsonNode> entry = send(source, before, target);
+            Optional<FileInfo> entry = send(source, before, target);
             if (entry.isPresent() && LocalFile.of(source).equals(before)) {
                 checkSize(source, before.size(), entry.get());
                 progress.fileDone();
@@ -75,28 +73,32 @@ public final class FileUpload {
     }
 
     /** Whether a file is left out because it is stored already. @param entry at its target */
-    boolean isStored(Path source, Optional<JsonNode> entry) throws IOException {
+    boolean isStored(Path source, Optional<FileInfo> entry) throws IOException {
         return entry.isPresent() && LocalFile.hasContentOf(source, RemoteFiles.Entry.of(entry.get()), verify);
     }
 
     /** @return empty if the file changed and nothing was stored */
-    private Optional<JsonNode> send(Path source, LocalFile before, RemotePath target) throws IOException {
-        ApiRequest request = before.describeIn(ApiRequest.of("PUT", target.url()));
+    private Optional<FileInfo> send(Path source, LocalFile before, RemotePath target) throws IOException {
+        WriteOptions options = before.options();
         String type = Files.probeContentType(source);
         if (type != null) {
-            request = request.header("Content-Type", type);
+            options = options.withContentType(type);
         }
         if (verify) {
-            request = request.header("Repr-Digest", LocalFile.reprDigest(LocalFile.sha256(source)));
+            options = options.withSha256(LocalFile.sha256(source));
         }
         FileBody body = new FileBody(source, before.size());
         try {
-            return Optional.of(owners.send(request.body(body), source, false));
-        } catch (FileChangedException e) {
-            return Optional.empty();
-        } catch (Failure e) {
+            return Optional.of(owners.send(target, body, options, source, false));
+        } catch (UncheckedIOException e) {
             body.undoProgress();
-            if (e.problem().equals("digest-mismatch") && !LocalFile.of(source).equals(before)) {
+            if (LocalFile.of(source).equals(before)) {
+                throw e.getCause();
+            }
+            return Optional.empty();
+        } catch (ApiException e) {
+            body.undoProgress();
+            if (e.code().equals("digest-mismatch") && !LocalFile.of(source).equals(before)) {
                 return Optional.empty();
             }
             throw e;
@@ -104,8 +106,8 @@ public final class FileUpload {
     }
 
     /** @param source name of the file for the message */
-    static void checkSize(Object source, long sent, JsonNode entry) {
-        long stored = entry.path("size").asLong(-1);
+    static void checkSize(Object source, long sent, FileInfo entry) {
+        long stored = entry.size();
         if (stored != sent) {
             throw Failure.of(
                     ExitCode.FAILED,
@@ -114,11 +116,7 @@ public final class FileUpload {
         }
     }
 
-    private static final class FileChangedException extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-    }
-
-    /** The content of a file. Opening it fails if the size has changed since the upload began. */
+    /** The content of a file. Sending it fails if the size has changed since the upload began. */
     private final class FileBody implements RequestBody {
         private final Path file;
         private final long size;
@@ -130,35 +128,19 @@ public final class FileUpload {
         }
 
         @Override
-        public BodyPublisher open(TransferActivity activity) throws IOException {
+        public InputStream open() throws IOException {
             undoProgress();
-            if (Files.size(file) != size) {
-                throw new FileChangedException();
-            }
-            if (size == 0) {
-                return NONE.open(activity);
-            }
-            // Opens the file only when the server accepts the body: nothing closes a stream that is never read.
-            return BodyPublishers.fromPublisher(BodyPublishers.ofInputStream(() -> read(activity)), size);
-        }
-
-        private InputStream read(TransferActivity activity) {
-            try {
-                return new FilterInputStream(Files.newInputStream(file)) {
-                    @Override
-                    public int read(byte[] buffer, int offset, int length) throws IOException {
-                        int n = super.read(buffer, offset, length);
-                        if (n > 0) {
-                            activity.moved(n);
-                            sent.addAndGet(n);
-                            progress.moved(n);
-                        }
-                        return n;
+            return new FilterInputStream(Files.newInputStream(file)) {
+                @Override
+                public int read(byte[] buffer, int offset, int length) throws IOException {
+                    int n = super.read(buffer, offset, length);
+                    if (n > 0) {
+                        sent.addAndGet(n);
+                        progress.moved(n);
                     }
-                };
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+                    return n;
+                }
+            };
         }
 
         /** Takes back the bytes of a failed attempt. */

@@ -1,8 +1,8 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.rest.ApiRequest;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.PosixMetadata;
+import io.moorage.sdk.WriteOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -14,7 +14,6 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.security.MessageDigest;
 import java.time.Instant;
-import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -46,17 +45,9 @@ record LocalFile(long size, Instant mtime, int mode) {
         return path.getFileSystem().supportedFileAttributeViews().contains("unix");
     }
 
-    /** Adds the time and permissions to a PUT. */
-    ApiRequest describeIn(ApiRequest put) {
-        return withMetadata(put, metadata());
-    }
-
-    static ApiRequest withMetadata(ApiRequest put, Map<String, String> metadata) {
-        ApiRequest request = put;
-        for (Map.Entry<String, String> item : metadata.entrySet()) {
-            request = request.header("X-Moorage-Meta-" + item.getKey(), item.getValue());
-        }
-        return request;
+    /** Returns options that store the time and the permissions. */
+    WriteOptions options() {
+        return WriteOptions.NONE.withMetadata(metadata());
     }
 
     Map<String, String> metadata() {
@@ -138,10 +129,5 @@ record LocalFile(long size, Instant mtime, int mode) {
             }
         }
         return digest.digest();
-    }
-
-    /** Returns the value of the Repr-Digest header (RFC 9530). */
-    static String reprDigest(byte[] sha256) {
-        return "sha-256=:" + Base64.getEncoder().encodeToString(sha256) + ":";
     }
 }

@@ -1,9 +1,9 @@
 package io.moorage.cli.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.base.Utf8;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -133,7 +133,7 @@ public final class LocalOwners {
     }
 
     /** Records a listed entry whose attributes the API server cannot send. */
-    void checkListed(JsonNode entry, String shown) {
+    void checkListed(FileInfo entry, String shown) {
         if (isEnabled && Ownership.isFromFormerRelease(entry)) {
             transfers.addNotCarried(ATTRIBUTES, FORMER_RELEASE, shown);
         }

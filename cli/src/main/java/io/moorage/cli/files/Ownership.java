@@ -1,9 +1,10 @@
 package io.moorage.cli.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.moorage.sdk.model.FileInfo;
+import io.moorage.sdk.model.PosixOwner;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -15,22 +16,19 @@ import org.jspecify.annotations.NullMarked;
 public record Ownership(long uid, long gid, Map<String, String> attributes) {
 
     /** Reads the member {@code posix} of an entry; empty if the volume is not mountable. */
-    static Optional<Ownership> of(JsonNode entry) {
-        JsonNode posix = entry.path("posix");
-        if (!posix.isObject()) {
-            return Optional.empty();
-        }
-        Map<String, String> attributes = new TreeMap<>();
-        for (Map.Entry<String, JsonNode> each : posix.path("attributes").properties()) {
-            attributes.put(each.getKey(), each.getValue().asText());
-        }
-        return Optional.of(
-                new Ownership(posix.path("uid").asLong(), posix.path("gid").asLong(), attributes));
+    static Optional<Ownership> of(FileInfo entry) {
+        return Optional.ofNullable(entry.posix())
+                .map(posix -> new Ownership(
+                        posix.uid(), posix.gid(), Objects.requireNonNullElse(posix.attributes(), Map.of())));
     }
 
     /** Whether an entry of a mountable volume comes from an API server that neither takes owners nor sends attributes. */
-    static boolean isFromFormerRelease(JsonNode entry) {
-        return entry.has("posix") && !entry.path("posix").has("attributes");
+    static boolean isFromFormerRelease(FileInfo entry) {
+        return entry.posix() != null && entry.posix().attributes() == null;
+    }
+
+    PosixOwner toOwner() {
+        return new PosixOwner(uid, gid, attributes);
     }
 
     Ownership withoutAttributes() {

@@ -1,15 +1,17 @@
 package io.moorage.cli.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.base.Suppliers;
-import io.moorage.cli.Failure;
-import io.moorage.cli.JsonText;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.FilesClient;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.WriteOptions;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.model.FileInfo;
+import io.moorage.sdk.model.PosixOwner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
@@ -19,14 +21,14 @@ public final class OwnershipUpload {
     /** Half of what a server accepts for all headers. */
     private static final int MAX_HEADER_LENGTH = 8 * 1024;
 
-    private final ApiClient api;
+    private final MoorageApi api;
     private final Transfers transfers;
     private final LocalOwners local;
     private final Supplier<Optional<Boolean>> isMountable;
     private volatile boolean wasRefused;
 
     /** @param isEnabled false to send and report nothing */
-    public OwnershipUpload(ApiClient api, Transfers transfers, String volume, boolean isEnabled) {
+    public OwnershipUpload(MoorageApi api, Transfers transfers, String volume, boolean isEnabled) {
         this.api = api;
         this.transfers = transfers;
         this.local = new LocalOwners(transfers, isEnabled);
@@ -54,33 +56,33 @@ public final class OwnershipUpload {
     }
 
     /** Sends the PUT of a file with its ownership, and returns the stored entry. */
-    JsonNode send(ApiRequest put, Path source, boolean isLink) throws IOException {
+    FileInfo send(RemotePath target, RequestBody body, WriteOptions options, Path source, boolean isLink)
+            throws IOException {
+        FilesClient files = target.files(api);
         Optional<Ownership> ownership = read(source, isLink);
         boolean isTried = ownership.isPresent() && isWanted();
         if (isTried) {
             try {
-                return sendWith(put, source, ownership.get());
-            } catch (Failure e) {
-                // A refusal before "100 Continue" may arrive without its document.
-                if (!e.problem().equals("not-mountable") && !e.problem().equals("http-409")) {
+                return sendWith(
+                        owner -> files.put(target.key(), body, options.withOwner(owner)), source, ownership.get());
+            } catch (ApiException.Conflict e) {
+                if (!e.code().equals("not-mountable")) {
                     throw e;
                 }
             }
         }
-        JsonNode entry = api.send(put);
+        FileInfo entry = files.put(target.key(), body, options);
         if (isTried) {
-            // Only now is it certain that the ownership was the reason for the 409.
             wasRefused = true;
         }
         ownership.ifPresent(unsent -> addUnwanted(source, unsent));
         return entry;
     }
 
-    private JsonNode sendWith(ApiRequest put, Path source, Ownership ownership) throws IOException {
-        String header = header(ownership);
-        boolean fits = header.length() <= MAX_HEADER_LENGTH;
-        JsonNode entry = api.send(put.header("X-Moorage-Posix", fits ? header : header(ownership.withoutAttributes())));
-        if (!entry.has("posix")) {
+    private FileInfo sendWith(Function<PosixOwner, FileInfo> put, Path source, Ownership ownership) {
+        boolean fits = WriteOptions.headerOf(ownership.toOwner()).length() <= MAX_HEADER_LENGTH;
+        FileInfo entry = put.apply((fits ? ownership : ownership.withoutAttributes()).toOwner());
+        if (entry.posix() == null) {
             addUnwanted(source, ownership);
         } else if (Ownership.isFromFormerRelease(entry)) {
             if (!Ownership.of(entry).equals(Optional.of(ownership.withoutAttributes()))) {
@@ -96,9 +98,5 @@ public final class OwnershipUpload {
                     source.toString());
         }
         return entry;
-    }
-
-    private static String header(Ownership ownership) throws IOException {
-        return PercentCoding.encode(JsonText.mapper().writeValueAsString(ownership), "{}\":,/+=");
     }
 }

@@ -1,18 +1,15 @@
 package io.moorage.cli.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
-import io.moorage.cli.JsonText;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.cli.rest.SinkSubscriber;
-import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.PosixMetadata;
-import java.io.ByteArrayOutputStream;
+import io.moorage.sdk.FileStream;
+import io.moorage.sdk.FilesClient;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.FileInfo;
+import io.moorage.sdk.model.FileListing;
 import java.io.IOException;
-import java.nio.channels.Channels;
 import java.util.Base64;
 import java.util.Iterator;
 import java.util.Map;
@@ -60,66 +57,62 @@ public final class RemoteFiles {
             return type.equals("fifo") || type.equals("socket");
         }
 
-        public static Entry of(JsonNode json) {
-            Map<String, String> metadata = new TreeMap<>();
-            json.path("metadata")
-                    .properties()
-                    .forEach(field ->
-                            metadata.put(field.getKey(), field.getValue().asText()));
-            JsonNode posix = json.path("posix");
-            if (posix.isObject()) {
-                metadata.put(PosixMetadata.MTIME, posix.path("mtime").asText());
+        public static Entry of(FileInfo file) {
+            Map<String, String> metadata = new TreeMap<>(file.metadata());
+            FileInfo.Posix posix = file.posix();
+            if (posix != null) {
+                metadata.put(PosixMetadata.MTIME, posix.mtime().toString());
             }
-            if (!posix.path("modeInherited").asBoolean(true)) {
-                String mode = posix.path("mode").asText();
+            if (posix != null && !posix.modeInherited()) {
                 // Of a file only the last three digits: a fetched program must not run as the user who fetched it.
                 metadata.put(
                         PosixMetadata.MODE,
-                        posix.path("type").asText().equals("directory")
-                                ? mode
-                                : mode.replaceFirst("^0[0-7]([0-7]{3})$", "0$1"));
+                        posix.type().equals("directory")
+                                ? posix.mode()
+                                : posix.mode().replaceFirst("^0[0-7]([0-7]{3})$", "0$1"));
             }
-            String digest = json.path("digests").path("sha-256").asText("");
             return new Entry(
-                    json.path("key").asText(),
-                    json.path("kind").asText().equals("directory"),
-                    json.path("size").asLong(),
-                    json.path("etag").asText(""),
+                    file.key(),
+                    file.isDirectory(),
+                    file.size(),
+                    file.etag(),
                     metadata,
-                    digest.isEmpty()
-                            ? Optional.empty()
-                            : Optional.of(Base64.getDecoder().decode(digest)),
-                    posix.path("type").asText(),
-                    Ownership.of(json));
+                    Optional.ofNullable(file.digests().get("sha-256")).map(Base64.getDecoder()::decode),
+                    posix == null ? "" : posix.type(),
+                    Ownership.of(file));
+        }
+
+        /** Opens the first bytes of this version of the file. */
+        public FileStream open(FilesClient files, long length) {
+            return files.open(key, 0, length, Long.valueOf(etag.replace("\"", "")));
         }
     }
 
     /** Takes an entry as the API describes it. */
     @FunctionalInterface
     public interface Visitor {
-        void visit(JsonNode entry) throws IOException;
+        void visit(FileInfo entry) throws IOException;
     }
 
     /** So many files of 4 KiB fill a page. */
     private static final int PAGE_WITH_CONTENTS = 256;
 
-    private final ApiClient api;
+    private final MoorageApi api;
 
-    public RemoteFiles(ApiClient api) {
+    public RemoteFiles(MoorageApi api) {
         this.api = api;
     }
 
     /** Finds the entry with exactly this key. */
-    public Optional<JsonNode> find(RemotePath path) {
-        JsonNode entry = first(path).path("items").path(0);
-        return entry.path("key").asText().equals(path.key()) ? Optional.of(entry) : Optional.empty();
+    public Optional<FileInfo> find(RemotePath path) {
+        return path.files(api).find(path.key());
     }
 
     /** Whether there is a directory of that name. It may exist only because there is something in it. */
     public boolean isDirectory(RemotePath path) {
         return path.isVolume()
                 || (path.mayBeDirectory()
-                        && !first(path.directory()).path("items").isEmpty());
+                        && !page(path.directory(), false, "", 1).items().isEmpty());
     }
 
     /** Whether a path names a directory rather than a file. @throws Failure if there is neither */
@@ -136,11 +129,9 @@ public final class RemoteFiles {
     /** Whether a volume is mountable. Empty if the user may not see its settings. */
     Optional<Boolean> isMountable(String volume) {
         try {
-            return Optional.of(api.get("/storage/volumes/" + PercentCoding.encodePath(volume))
-                    .path("mountable")
-                    .asBoolean());
-        } catch (Failure e) {
-            if (e.exitCode() == ExitCode.UNAVAILABLE) {
+            return Optional.of(api.volumes().get(volume).mountable());
+        } catch (ApiException e) {
+            if (e instanceof ApiException.Unavailable) {
                 throw e;
             }
             return Optional.empty();
@@ -152,21 +143,21 @@ public final class RemoteFiles {
     }
 
     /**
-     * Returns a page with the first entry whose key starts with this one. The key itself sorts before all longer ones.
-     */
-    private JsonNode first(RemotePath prefix) {
-        return api.get(
-                prefix.withKey("").url("recursive=true", "limit=1", "prefix=" + PercentCoding.encode(prefix.key())));
-    }
-
-    /**
      * Visits the entries below a directory in the order of their keys.
      *
-     * @param recursive whether to visit everything; otherwise a subdirectory is one entry, {"key":…,"kind":"directory"}
+     * @param recursive whether to visit everything; otherwise a subdirectory is one entry
      */
     public void forEach(RemotePath directory, boolean recursive, Visitor visitor) throws IOException {
-        String base = directory.directory().url("recursive=" + recursive, "startAfter=");
-        visitPages(after -> api.get(base + PercentCoding.encode(after)), visitor);
+        FilesClient files = directory.files(api);
+        String prefix = directory.directory().key();
+        for (Iterator<FileInfo> all = (recursive ? files.listAll(prefix) : files.list(prefix)).iterator();
+                all.hasNext(); ) {
+            visitor.visit(all.next());
+        }
+    }
+
+    private FileListing page(RemotePath prefix, boolean withContents, String after, int limit) {
+        return prefix.files(api).page(new FilesClient.Query(prefix.key(), true, withContents, after, limit));
     }
 
     /**
@@ -176,63 +167,14 @@ public final class RemoteFiles {
      * @param wantsContents asked before each page
      */
     void forEachWithContents(RemotePath directory, BooleanSupplier wantsContents, Visitor visitor) throws IOException {
-        visitPages(
-                after -> {
-                    String url = directory
-                            .directory()
-                            .url(
-                                    "recursive=true",
-                                    "contents=" + wantsContents.getAsBoolean(),
-                                    "limit=" + PAGE_WITH_CONTENTS,
-                                    "startAfter=" + PercentCoding.encode(after));
-                    ByteArrayOutputStream body = new ByteArrayOutputStream();
-                    // Unlike ApiClient.get, this counts arriving bytes as progress: under a rate limit a page can take
-                    // minutes.
-                    api.call(() -> ApiRequest.of("GET", url), (response, activity) -> {
-                        body.reset();
-                        return new SinkSubscriber(Channels.newChannel(body)::write, activity);
-                    });
-                    return JsonText.parse(body.toByteArray());
-                },
-                visitor);
-    }
-
-    private interface Pages {
-        JsonNode after(String key) throws IOException;
-    }
-
-    private static void visitPages(Pages pages, Visitor visitor) throws IOException {
         String after = "";
-        JsonNode page;
+        FileListing page;
         do {
-            page = pages.after(after);
-            visitInOrder(page, visitor);
-            after = page.path("next").asText();
-        } while (page.path("truncated").asBoolean());
-    }
-
-    /** Merges the two sorted lists of a page: entries, and the common prefixes that stand for subdirectories. */
-    private static void visitInOrder(JsonNode page, Visitor visitor) throws IOException {
-        Iterator<JsonNode> items = page.path("items").iterator();
-        Iterator<JsonNode> prefixes = page.path("commonPrefixes").iterator();
-        JsonNode item = nextOrNull(items);
-        JsonNode prefix = nextOrNull(prefixes);
-        while (item != null || prefix != null) {
-            if (prefix == null || item != null && item.path("key").asText().compareTo(prefix.asText()) <= 0) {
-                visitor.visit(item);
-                item = nextOrNull(items);
-            } else {
-                visitor.visit(JsonNodeFactory.instance
-                        .objectNode()
-                        .put("key", prefix.asText())
-                        .put("kind", "directory")
-                        .put("size", 0));
-                prefix = nextOrNull(prefixes);
+            page = page(directory.directory(), wantsContents.getAsBoolean(), after, PAGE_WITH_CONTENTS);
+            for (FileInfo file : page.items()) {
+                visitor.visit(file);
             }
-        }
-    }
-
-    private static JsonNode nextOrNull(Iterator<JsonNode> nodes) {
-        return nodes.hasNext() ? nodes.next() : null;
+            after = page.next();
+        } while (page.truncated());
     }
 }

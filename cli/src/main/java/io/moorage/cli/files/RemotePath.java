@@ -2,12 +2,13 @@ package io.moorage.cli.files;
 
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
-import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.PointInTime;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.sdk.FilesClient;
+import io.moorage.sdk.KeysClient;
+import io.moorage.sdk.MoorageApi;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
+import java.time.Instant;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -20,8 +21,6 @@ import java.util.regex.Pattern;
 public record RemotePath(String volume, String state, String key) {
     /** VOLUME, and then @STATE, :PATH, both or nothing. */
     private static final Pattern SYNTAX = Pattern.compile("([^:/@]+)(?:@([^:/].*)|(:.*))?", Pattern.DOTALL);
-
-    private static final Pattern DOT_SEGMENT = Pattern.compile("(^|/)\\.\\.?(/|\\z)");
 
     /** Creates a path in the present state. */
     public RemotePath(String volume, String key) {
@@ -82,25 +81,19 @@ public record RemotePath(String volume, String state, String key) {
         return Failure.usage("'" + text + "' does not name a volume; write VOLUME:PATH, as in photos:2026/a.jpg");
     }
 
-    /** Path of the volume in the REST API. */
-    public String volumeUrl() {
-        return "/storage/volumes/" + PercentCoding.encodePath(volume);
+    /** Returns the files of this volume, in this state. */
+    public FilesClient files(MoorageApi api) {
+        FilesClient files = api.files(volume);
+        return state.isEmpty() ? files : PointInTime.isTime(state) ? files.at(moment()) : files.inSnapshot(state);
     }
 
-    /** Path and query in the REST API. @param parameters each NAME=VALUE, percent-encoded */
-    public String url(String... parameters) {
-        // Servers and proxies resolve dot segments, or refuse them. With encoded slashes the key is one segment.
-        String path = DOT_SEGMENT.matcher(key).find() ? PercentCoding.encode(key) : PercentCoding.encodePath(key);
-        return volumeUrl() + "/files/" + path + query(parameters);
+    public KeysClient keys(MoorageApi api) {
+        KeysClient keys = api.keys(volume);
+        return state.isEmpty() ? keys : PointInTime.isTime(state) ? keys.at(moment()) : keys.inSnapshot(state);
     }
 
-    /** Returns a query with the parameter that selects the state, followed by the given ones; "" if there are none. */
-    public String query(String... parameters) {
-        List<String> all = new ArrayList<>(List.of(parameters));
-        if (!state.isEmpty()) {
-            all.add(0, (PointInTime.isTime(state) ? "at=" : "snapshot=") + PercentCoding.encode(state));
-        }
-        return all.isEmpty() ? "" : "?" + String.join("&", all);
+    private Instant moment() {
+        return PointInTime.parse(state, Instant.now());
     }
 
     /** Returns another path in the same state of the volume. */

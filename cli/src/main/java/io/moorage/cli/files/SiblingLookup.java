@@ -1,9 +1,10 @@
 package io.moorage.cli.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.rest.ApiClient;
+import io.moorage.sdk.FilesClient;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.FileInfo;
+import io.moorage.sdk.model.FileListing;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -15,21 +16,21 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class SiblingLookup {
-    private final ApiClient api;
-    private final Map<String, JsonNode> entries = new HashMap<>();
+    private final MoorageApi api;
+    private final Map<String, FileInfo> entries = new HashMap<>();
     private Optional<String> listedKey = Optional.empty();
     private boolean isComplete;
 
-    SiblingLookup(ApiClient api) {
+    SiblingLookup(MoorageApi api) {
         this.api = api;
     }
 
-    Optional<JsonNode> find(RemotePath file) {
+    Optional<FileInfo> find(RemotePath file) {
         String directory = file.key().substring(0, file.key().lastIndexOf('/') + 1);
         if (!listedKey.equals(Optional.of(directory))) {
             list(file.withKey(directory));
         }
-        JsonNode entry = entries.get(file.key());
+        FileInfo entry = entries.get(file.key());
         return entry != null || isComplete ? Optional.ofNullable(entry) : new RemoteFiles(api).find(file);
     }
 
@@ -38,12 +39,13 @@ final class SiblingLookup {
         entries.clear();
         isComplete = false;
         try {
-            JsonNode page = api.get(directory.url("recursive=false"));
-            page.path("items").forEach(item -> entries.put(item.path("key").asText(), item));
-            isComplete = !page.path("truncated").asBoolean();
-        } catch (Failure e) {
+            FileListing page =
+                    directory.files(api).page(new FilesClient.Query(directory.key(), false, false, "", 1000));
+            page.items().forEach(item -> entries.put(item.key(), item));
+            isComplete = !page.truncated();
+        } catch (ApiException e) {
             // A grant may cover files without their directory.
-            if (e.exitCode() == ExitCode.UNAVAILABLE) {
+            if (e instanceof ApiException.Unavailable) {
                 throw e;
             }
         }

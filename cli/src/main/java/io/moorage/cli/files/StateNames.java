@@ -1,6 +1,5 @@
 package io.moorage.cli.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
 import io.moorage.protocol.PointInTime;
@@ -57,8 +56,8 @@ public final class StateNames {
 
     private static boolean hasSnapshot(Session session, String volume, String name) {
         try {
-            JsonNode snapshots = session.client().get(new RemotePath(volume, "").volumeUrl() + "/snapshots");
-            return snapshots.path("items").findValuesAsText("name").contains(name);
+            return session.client().snapshots(volume).list().stream()
+                    .anyMatch(snapshot -> snapshot.name().equals(name));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,18 +1,17 @@
 package io.moorage.cli.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.cli.rest.RequestBody;
-import io.moorage.cli.rest.TransferActivity;
 import io.moorage.protocol.Hashes;
+import io.moorage.sdk.FilesClient;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.WriteOptions;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.model.FileInfo;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.http.HttpRequest.BodyPublisher;
-import java.net.http.HttpRequest.BodyPublishers;
 
 /**
  * Stores standard input, which can be read only once. The first MiB is kept in memory: a shorter input is sent like a
@@ -22,37 +21,46 @@ import java.net.http.HttpRequest.BodyPublishers;
 public final class StreamUpload {
     private static final int KEPT_BYTES = 1024 * 1024;
 
-    private final ApiClient api;
+    private final MoorageApi api;
     private final Progress progress;
     private final boolean verify;
 
-    public StreamUpload(ApiClient api, Progress progress, boolean verify) {
+    public StreamUpload(MoorageApi api, Progress progress, boolean verify) {
         this.api = api;
         this.progress = progress;
         this.verify = verify;
     }
 
     /** @return the stored entry */
-    public JsonNode put(InputStream source, RemotePath target) throws IOException {
+    public FileInfo put(InputStream source, RemotePath target) throws IOException {
         byte[] kept;
         try {
             kept = source.readNBytes(KEPT_BYTES);
         } catch (IOException e) {
             throw unreadable(e);
         }
-        ApiRequest request = ApiRequest.of("PUT", target.url());
-        JsonNode entry;
+        FilesClient files = target.files(api);
+        FileInfo entry;
         long sent = kept.length;
         if (kept.length < KEPT_BYTES) {
-            if (verify) {
-                byte[] digest = Hashes.newSha256().digest(kept);
-                request = request.header("Repr-Digest", LocalFile.reprDigest(digest));
-            }
-            entry = api.send(request.body(RequestBody.of(kept)));
+            WriteOptions options =
+                    verify ? WriteOptions.NONE.withSha256(Hashes.newSha256().digest(kept)) : WriteOptions.NONE;
+            entry = files.put(target.key(), RequestBody.of(kept), options);
             progress.moved(kept.length);
         } else {
             StreamBody body = new StreamBody(kept, source);
-            entry = api.send(request.body(body));
+            try {
+                entry = files.put(target.key(), body, WriteOptions.NONE);
+            } catch (ApiException.Unavailable e) {
+                throw body.isRepeatable()
+                        ? e
+                        : e.withMessage(
+                                "the upload failed, and standard input cannot be read a second time; "
+                                        + (e.mayHaveTakenEffect() && body.hasEnded
+                                                ? "it may be stored"
+                                                : "nothing was stored")
+                                        + ". Run the command again, or write the data to a file first: uploads of files are retried");
+            }
             sent = body.sent;
         }
         FileUpload.checkSize("standard input", sent, entry);
@@ -69,6 +77,7 @@ public final class StreamUpload {
         private final byte[] kept;
         private final InputStream rest;
         private volatile boolean restStarted;
+        private volatile boolean hasEnded;
         private volatile long sent;
 
         StreamBody(byte[] kept, InputStream rest) {
@@ -77,16 +86,15 @@ public final class StreamUpload {
         }
 
         @Override
-        public BodyPublisher open(TransferActivity activity) throws IOException {
-            if (restStarted) {
-                throw new NotRepeatableException(
-                        "the upload failed, and standard input cannot be read a second time; nothing was stored."
-                                + " Run the command again, or write the data to a file first: uploads of files are"
-                                + " retried");
-            }
+        public InputStream open() {
             progress.moved(-sent);
             sent = 0;
-            return BodyPublishers.ofInputStream(() -> new Reader(new ByteArrayInputStream(kept), activity));
+            return new Reader(new ByteArrayInputStream(kept));
+        }
+
+        @Override
+        public boolean isRepeatable() {
+            return !restStarted;
         }
 
         @Override
@@ -97,11 +105,9 @@ public final class StreamUpload {
         /** Reads the kept bytes, then the rest. */
         private final class Reader extends InputStream {
             private final InputStream first;
-            private final TransferActivity activity;
 
-            Reader(InputStream first, TransferActivity activity) {
+            Reader(InputStream first) {
                 this.first = first;
-                this.activity = activity;
             }
 
             @Override
@@ -115,19 +121,15 @@ public final class StreamUpload {
                 int n = first.read(bytes, offset, length);
                 if (n < 0) {
                     restStarted = true;
-                    // The program that writes to the pipe may be slow; that is no stalled connection.
-                    activity.beginBusy();
                     try {
                         n = rest.read(bytes, offset, length);
                     } catch (IOException e) {
-                        // A Failure as the cause ends the command; other exceptions would be retried.
-                        throw new IOException(unreadable(e));
-                    } finally {
-                        activity.endBusy();
+                        throw unreadable(e);
                     }
+                    hasEnded = n < 0;
                 }
                 if (n > 0) {
-                    activity.moved(n);
+
                     progress.moved(n);
                     sent += n;
                 }

@@ -5,6 +5,7 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.Reasons;
+import io.moorage.sdk.http.ApiException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -125,6 +126,8 @@ public final class Transfers implements AutoCloseable {
             return;
         } catch (Failure e) {
             failure = e;
+        } catch (ApiException e) {
+            failure = Failure.of(e);
         } catch (IOException | RuntimeException e) {
             failure = Failure.of(ExitCode.FAILED, Reasons.of(e), e);
         }

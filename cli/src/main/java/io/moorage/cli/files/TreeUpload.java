@@ -1,12 +1,12 @@
 package io.moorage.cli.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.BatchUpload.Kind;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.cli.rest.RequestBody;
+import io.moorage.sdk.MoorageApi;
+import io.moorage.sdk.WriteOptions;
+import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
@@ -31,14 +31,14 @@ public final class TreeUpload {
     /** Directories that wait for the transfers, at most. */
     private static final int MAX_FINISHED = 1000;
 
-    private final ApiClient api;
+    private final MoorageApi api;
     private final FileUpload upload;
     private final Progress progress;
     private final Transfers transfers;
     private final boolean followLinks;
 
     /** @param followLinks whether to store the targets of symbolic links; otherwise only a mountable volume gets links */
-    public TreeUpload(ApiClient api, FileUpload upload, Progress progress, Transfers transfers, boolean followLinks) {
+    public TreeUpload(MoorageApi api, FileUpload upload, Progress progress, Transfers transfers, boolean followLinks) {
         this.api = api;
         this.upload = upload;
         this.progress = progress;
@@ -130,15 +130,15 @@ public final class TreeUpload {
                 case LINK -> () -> storeLink(source, path);
                 case DIRECTORY ->
                     () -> upload.owners()
-                            .send(LocalFile.of(source).describeIn(ApiRequest.of("PUT", path.url())), source, false);
+                            .send(path, RequestBody.NONE, LocalFile.of(source).options(), source, false);
             };
             batches.add(new BatchUpload.Item(kind, source, path, alone), size);
         }
 
         private void store(Path file, RemotePath path) throws IOException {
-            Optional<JsonNode> entry = upload.put(file, path);
+            Optional<FileInfo> entry = upload.put(file, path);
             if (entry.isPresent()) {
-                transfers.addDone(entry.get().path("size").asLong());
+                transfers.addDone(entry.get().size());
             } else {
                 transfers.addSkipped();
                 progress.expect(-Files.size(file));
@@ -188,8 +188,13 @@ public final class TreeUpload {
 
         private void storeLink(Path link, RemotePath path) throws IOException {
             byte[] text = LocalFile.linkTarget(link);
-            ApiRequest put = LocalFile.withMetadata(ApiRequest.of("PUT", path.url()), LocalFile.linkMetadata(link));
-            upload.owners().send(put.body(RequestBody.of(text)), link, true);
+            upload.owners()
+                    .send(
+                            path,
+                            RequestBody.of(text),
+                            WriteOptions.NONE.withMetadata(LocalFile.linkMetadata(link)),
+                            link,
+                            true);
             transfers.addDone(text.length);
         }
 

@@ -1,9 +1,9 @@
 package io.moorage.cli.kubelet;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import io.moorage.cli.JsonText;
 import io.moorage.cli.process.ProcessFiles;
 import io.moorage.localkubernetes.server.PrivateFiles;
+import io.moorage.sdk.model.Wire;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,14 +51,14 @@ public final class PodFiles {
             return Optional.empty();
         }
         try {
-            return Optional.of(JsonText.mapper().readValue(file.toFile(), StartRecord.class));
+            return Optional.of(Wire.JSON.readValue(file.toFile(), StartRecord.class));
         } catch (JsonProcessingException e) {
             throw new IOException(file + " is damaged; delete it: " + e.getOriginalMessage(), e);
         }
     }
 
     void write(String process, StartRecord record) throws IOException {
-        PrivateFiles.replace(file(process, RECORD), JsonText.mapper().writeValueAsString(record) + "\n");
+        PrivateFiles.replace(file(process, RECORD), Wire.JSON.writeValueAsString(record) + "\n");
     }
 
     /** Returns the sorted names of all processes with a record. */

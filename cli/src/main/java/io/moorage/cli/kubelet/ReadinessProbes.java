@@ -8,7 +8,6 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.ClientCalls;
-import io.moorage.cli.rest.PlainHttp;
 import io.moorage.protocol.DaemonThreads;
 import java.io.IOException;
 import java.net.URI;

@@ -1,6 +1,5 @@
 /**
- * A client of the REST API with retries. Start with {@link io.moorage.cli.rest.ApiClient}. It knows neither commands
- * nor files; bodies come from a {@link io.moorage.cli.rest.RequestBody} and go to a
- * {@link io.moorage.cli.rest.SinkSubscriber}.
+ * How commands reach the REST API: {@link io.moorage.cli.rest.AccessKey} reads their credentials, and {@link io.moorage.cli.rest.Clients}
+ * sets up the client of the module {@code sdk}. This package knows no command.
  */
 package io.moorage.cli.rest;

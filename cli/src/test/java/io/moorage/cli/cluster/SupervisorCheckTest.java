@@ -8,9 +8,10 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
-import io.moorage.cli.rest.ApiClient;
-import io.moorage.cli.rest.ApiRequest;
-import io.moorage.cli.rest.Endpoint;
+import io.moorage.cli.rest.Clients;
+import io.moorage.sdk.http.ApiClient;
+import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.http.Endpoint;
 import io.moorage.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -62,7 +63,7 @@ class SupervisorCheckTest {
                 ApiRequest.of("DELETE", "/storage/volumes/a?force=true"),
                 ApiRequest.of("POST", "/storage/users"),
                 ApiRequest.of("POST", "/storage/nodes/local-node-0/drain"))) {
-            assertThatThrownBy(() -> client.send(request))
+            assertThatThrownBy(() -> client.run(request))
                     .isInstanceOfSatisfying(
                             Failure.class,
                             failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.UNAVAILABLE))
@@ -80,19 +81,19 @@ class SupervisorCheckTest {
             exchange.getResponseBody().write("{}".getBytes(UTF_8));
             exchange.close();
         });
-        client.send(CREATE);
+        client.run(CREATE);
         assertThat(warnings).isEmpty();
         killSupervisor();
-        client.get("/storage/volumes");
-        client.send(ApiRequest.of("PUT", "/storage/volumes/a/files/b"));
-        client.send(ApiRequest.of("POST", "/storage/volumes/a/snapshots"));
+        client.run(ApiRequest.of("GET", "/storage/volumes"));
+        client.run(ApiRequest.of("PUT", "/storage/volumes/a/files/b"));
+        client.run(ApiRequest.of("POST", "/storage/volumes/a/snapshots"));
         assertThat(warnings).containsExactly(SupervisorCheck.describe("moorage --data d"));
     }
 
     @Test
     void changeThatEndsTheSupervisorIsNotAwaited() {
         ApiClient client = client(unanswered -> killSupervisor());
-        assertThatThrownBy(() -> client.send(CREATE))
+        assertThatThrownBy(() -> client.run(CREATE))
                 .hasMessageContaining("the supervisor is not running")
                 .hasMessageContaining("may take effect");
     }
@@ -104,10 +105,11 @@ class SupervisorCheckTest {
 
     private ApiClient client(HttpHandler handler) {
         server.createContext("/", handler);
-        return new ApiClient(
-                Endpoint.of("127.0.0.1:" + server.getAddress().getPort()),
-                Duration.ofMinutes(5),
-                "",
-                new SupervisorCheck(cluster, "moorage --data d", warnings::add));
+        return Clients.of(
+                        Endpoint.of("127.0.0.1:" + server.getAddress().getPort()),
+                        Duration.ofMinutes(5),
+                        "",
+                        new SupervisorCheck(cluster, "moorage --data d", warnings::add))
+                .http();
     }
 }

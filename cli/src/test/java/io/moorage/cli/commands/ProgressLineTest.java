@@ -12,9 +12,12 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Session;
 import io.moorage.cli.TestSession;
 import io.moorage.protocol.v1.JobStatus;
+import io.moorage.sdk.model.JobInfo;
+import io.moorage.sdk.model.Wire;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -103,7 +106,7 @@ class ProgressLineTest {
             changes.print(list(job(seconds, 0)));
         }
         changes.print(list(job(40, 0).put("state", "waiting").put("waitsFor", "a leader")));
-        changes.print(JsonNodeFactory.instance.objectNode());
+        changes.print(new JobInfo.Listing(0, 0, List.of()));
         assertThat(output.toString(UTF_8).lines())
                 .containsExactly(
                         "1970-01-01T00:00:00Z\tj\t\trunning\t\t\t",
@@ -112,10 +115,8 @@ class ProgressLineTest {
                         "1970-01-01T00:00:40Z\tj\t\tgone\t\t\t");
     }
 
-    private static JsonNode list(JsonNode job) {
-        ObjectNode answer = JsonNodeFactory.instance.objectNode();
-        answer.putArray("items").add(job);
-        return answer;
+    private static JobInfo.Listing list(JsonNode job) {
+        return new JobInfo.Listing(0, 1, List.of(Wire.JSON.convertValue(job, JobInfo.class)));
     }
 
     /** The patience is shorter than the time between two polls, so the first poll without progress ends the wait. */
@@ -125,7 +126,7 @@ class ProgressLineTest {
                 text,
                 Duration.ofMillis(450),
                 ExitCode.UNAVAILABLE,
-                Optional.ofNullable(job).map(ListedJob::new));
+                Optional.ofNullable(job).map(json -> new ListedJob(Wire.JSON.convertValue(json, JobInfo.class))));
     }
 
     private void assertStalls(LongFunction<ProgressWait.State> byPoll) {

@@ -5,15 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
-import java.net.URI;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.constraints.NotEmpty;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -51,20 +47,6 @@ class RemotePathTest {
         assertThat(RemotePath.parse("photos:").name()).isEqualTo("photos");
     }
 
-    @Test
-    void urlIsPercentEncoded() {
-        assertThat(RemotePath.parse("photos:a b+c").url()).isEqualTo("/storage/volumes/photos/files/a%20b%2Bc");
-        assertThat(RemotePath.parse("photos:100%/ä?#").url())
-                .isEqualTo("/storage/volumes/photos/files/100%25/%C3%A4%3F%23");
-    }
-
-    @Property(seed = "1")
-    void urlDecodesToTheKey(@ForAll @NotEmpty String key) {
-        net.jqwik.api.Assume.that(key.chars().noneMatch(c -> Character.isSurrogate((char) c)));
-        String url = new RemotePath("v", key).url();
-        assertThat(URI.create("http://h" + url).getPath()).isEqualTo("/storage/volumes/v/files/" + key);
-    }
-
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             v@2026-12-26                          | 2026-12-25T23:00:00Z |         | 2026-12-26 00:00:00 +0100 (v has no snapshot
@@ -94,8 +76,7 @@ class RemotePathTest {
         assertThat(RemotePath.parseSource("v@monday:a@b:c")).isEqualTo(new RemotePath("v", "monday", "a@b:c"));
         assertThat(RemotePath.parseSource("v@2026-12-17T10:00+01:00:12:a"))
                 .isEqualTo(new RemotePath("v", "2026-12-17T09:00:00Z", "12:a"));
-        assertThat(RemotePath.parseVolumeOrPath("v@2026-12-17T10:00Z").query())
-                .isEqualTo("?at=2026-12-17T10%3A00%3A00Z");
+        assertThat(RemotePath.parseVolumeOrPath("v@2026-12-17T10:00Z").state()).isEqualTo("2026-12-17T10:00:00Z");
         assertThat(Instant.parse(RemotePath.parseSource("v@-15m:a").state()))
                 .isBetween(Instant.now().minusSeconds(1000), Instant.now().minusSeconds(900));
     }

@@ -122,6 +122,9 @@ public final class GroupCalls implements AutoCloseable {
         if (command.hasMount() && command.hasRequest()) {
             return submit(group, command, ClientSession.resume(command.getRequest()), options);
         }
+        if (options.request().isPresent()) {
+            return submit(group, command, ClientSession.resume(options.request().get()), options);
+        }
         // A group to which the volume has migrated has a copy of this session.
         ClientSession session = options.idempotencyKey().map(ClientSession::new).orElseGet(() -> session(group));
         try (ClientSession.Request request = session.begin()) {

@@ -24,6 +24,7 @@ import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -157,7 +158,8 @@ public final class ContentWriter {
                 // Only the disk of the home group's leader is full: store the bytes on others.
             }
         }
-        return writeExtents(volume, part, body, length, options, commit);
+        // The key belongs to the command that commits, and not to those that prepare it.
+        return writeExtents(volume, part, body, length, options.withIdempotencyKey(Optional.empty()), commit);
     }
 
     /** Stores a body as extents, for a caller that commits several bodies together. */

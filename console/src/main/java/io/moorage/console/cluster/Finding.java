@@ -1,10 +1,11 @@
 package io.moorage.console.cluster;
 
-import io.moorage.api.cluster.ResourceAccess.ClusterCondition;
-import io.moorage.console.cluster.OverviewPage.Health;
-import io.moorage.console.cluster.OverviewPage.JobRow;
-import io.moorage.console.volumes.ListedVolume;
 import io.moorage.crds.Moorage;
+import io.moorage.sdk.model.ClusterState.ClusterCondition;
+import io.moorage.sdk.model.HealthReport;
+import io.moorage.sdk.model.JobInfo;
+import io.moorage.sdk.model.NodeStatus;
+import io.moorage.sdk.model.VolumeInfo;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -36,10 +37,10 @@ public record Finding(boolean isOutage, String what, String remedy, String alert
     }
 
     /** Returns the findings, outages first. */
-    static List<Finding> of(Health health, List<ClusterCondition> conditions, List<JobRow> jobs) {
+    static List<Finding> of(HealthReport health, List<ClusterCondition> conditions, List<JobInfo> jobs) {
         List<Finding> findings = new ArrayList<>();
-        List<ListedVolume> unavailable = inPhase(health, "Unavailable");
-        List<ListedVolume> locked = unavailable.stream()
+        List<VolumeInfo> unavailable = inPhase(health, "Unavailable");
+        List<VolumeInfo> locked = unavailable.stream()
                 .filter(volume -> volume.encryption() != null
                         && volume.encryption().reason().equals("KeyUnavailable"))
                 .toList();
@@ -60,7 +61,7 @@ public record Finding(boolean isOutage, String what, String remedy, String alert
 
         List<String> full = health.nodes().stream()
                 .filter(node -> node.state().equals("Full"))
-                .map(ListedNode::name)
+                .map(NodeStatus::name)
                 .toList();
         if (!full.isEmpty()) {
             findings.add(new Finding(
@@ -79,7 +80,7 @@ public record Finding(boolean isOutage, String what, String remedy, String alert
                         "MoorageReplicasLost")));
         List<String> silent = health.nodes().stream()
                 .filter(node -> !node.answers())
-                .map(ListedNode::name)
+                .map(NodeStatus::name)
                 .toList();
         if (!silent.isEmpty()) {
             findings.add(new Finding(
@@ -166,7 +167,7 @@ public record Finding(boolean isOutage, String what, String remedy, String alert
                 });
     }
 
-    private static List<ListedVolume> inPhase(Health health, String phase) {
+    private static List<VolumeInfo> inPhase(HealthReport health, String phase) {
         return health.volumes().stream()
                 .filter(volume -> volume.status().phase().equals(phase))
                 .toList();
@@ -175,12 +176,12 @@ public record Finding(boolean isOutage, String what, String remedy, String alert
     private static void addVolumes(
             List<Finding> findings,
             boolean isOutage,
-            List<ListedVolume> volumes,
+            List<VolumeInfo> volumes,
             String state,
             String remedy,
             String alert) {
         if (!volumes.isEmpty()) {
-            String names = names(volumes.stream().map(ListedVolume::name).toList());
+            String names = names(volumes.stream().map(VolumeInfo::name).toList());
             findings.add(new Finding(
                     isOutage,
                     (volumes.size() == 1 ? "volume " + names + " is " : "volumes " + names + " are ") + state + ": "

@@ -1,8 +1,8 @@
 package io.moorage.console.cluster;
 
-import io.moorage.api.cluster.ResourceAccess.ClusterState;
-import io.moorage.api.cluster.TrafficHistory.Growth;
 import io.moorage.console.web.Words;
+import io.moorage.sdk.model.ClusterState;
+import io.moorage.sdk.model.TrafficReport.Growth;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;

@@ -6,55 +6,50 @@ import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.model.GroupInfo;
+import io.moorage.sdk.model.NodeStatus;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /** The storage nodes, and the replicas of each group on them. */
 @NullMarked
-public record NodesPage(List<ListedNode> nodes, List<GroupColumn> groups) {
-    /** A group as the REST API shows it. The leader is a node id. */
-    public record GroupColumn(
-            String id, @Nullable String leader, long volumes, long storedBytes, List<ReplicaCell> members) {
-        /** Returns the replicas on a node. After the loss of its disk it has two: the former and the new one. */
-        public List<ReplicaCell> on(ListedNode node) {
-            return members.stream()
-                    .filter(member -> member.node().equals(node.name()))
-                    .toList();
-        }
+public record NodesPage(List<NodeStatus> nodes, List<GroupInfo> groups) {
 
-        /** Returns how many log entries a replica is behind the foremost one. */
-        public long lag(ReplicaCell replica) {
-            long foremost =
-                    members.stream().mapToLong(ReplicaCell::appliedIndex).max().orElse(0);
-            return foremost - replica.appliedIndex();
-        }
+    /** Returns the replicas of a group that are on a node. There are two while one replaces the other. */
+    public static List<GroupInfo.Member> on(GroupInfo group, NodeStatus node) {
+        return group.members().stream()
+                .filter(member -> member.node().equals(node.name()))
+                .toList();
     }
 
-    /** A member of a group. The numbers are 0 if it does not answer. */
-    public record ReplicaCell(
-            String id, String node, String state, String role, long appliedIndex, long missingExtents, String reason) {}
+    /** Returns by how many log entries a replica is behind the foremost one. */
+    public static long lag(GroupInfo group, GroupInfo.Member replica) {
+        return group.members().stream().mapToLong(NodesPage::applied).max().orElse(0) - applied(replica);
+    }
+
+    private static long applied(GroupInfo.Member replica) {
+        return Objects.requireNonNullElse(replica.appliedIndex(), 0L);
+    }
 
     public static void show(Visit visit) throws IOException {
-        List<GroupColumn> groups = visit.api().items("/storage/groups", GroupColumn.class).stream()
-                .sorted(Comparator.comparing(GroupColumn::id))
+        List<GroupInfo> groups = visit.api().items("/storage/groups", GroupInfo.class).stream()
+                .sorted(Comparator.comparing(GroupInfo::id))
                 .toList();
-        visit.render("nodes", new NodesPage(visit.api().items("/storage/nodes", ListedNode.class), groups));
+        visit.render("nodes", new NodesPage(visit.api().items("/storage/nodes", NodeStatus.class), groups));
     }
 
     public static Outcome add(Visit visit) throws IOException {
         // With a count, a repeated request adds no second node. It must not become one that removes nodes.
         long count = HttpExchange.number("count", visit.required("count"), 1, Integer.MAX_VALUE);
-        if (count < visit.api().items("/storage/nodes", ListedNode.class).size()) {
+        if (count < visit.api().items("/storage/nodes", NodeStatus.class).size()) {
             throw new Problem(409, "conflict", "the cluster has more than " + count + " nodes by now; reload the page");
         }
         String name = visit.api()
-                .send("POST", "/storage/nodes", Map.of("count", count))
-                .path("name")
-                .asText();
+                .send("POST", "/storage/nodes", new NodeStatus.Scaling((int) count), NodeStatus.class)
+                .name();
         return Outcome.done(
                 "nodes",
                 "Storage node " + name + " is starting. Replicas move to it when it is ready.",

@@ -1,19 +1,20 @@
 package io.moorage.console.cluster;
 
-import io.moorage.api.cluster.ResourceAccess.ClusterState;
-import io.moorage.api.cluster.TrafficHistory;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
-import io.moorage.console.volumes.ListedVolume;
 import io.moorage.console.web.ApiCalls;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.Reasons;
+import io.moorage.sdk.model.ClusterState;
+import io.moorage.sdk.model.HealthReport;
+import io.moorage.sdk.model.JobInfo;
+import io.moorage.sdk.model.NodeStatus;
+import io.moorage.sdk.model.TrafficReport;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Whether the cluster is well, its traffic and its jobs.
@@ -22,28 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public record OverviewPage(
-        Health health, ClusterState cluster, TrafficHistory.Overview traffic, List<JobRow> jobs, String jobsProblem) {
-    /** The answer of GET /storage/health. */
-    public record Health(
-            String status,
-            String reason,
-            String rebalancing,
-            String healing,
-            List<ListedVolume> volumes,
-            List<ListedNode> nodes) {}
-
-    /** A job as the REST API shows it. */
-    public record JobRow(
-            String id,
-            String state,
-            String what,
-            @Nullable String waitsFor,
-            long doneBytes,
-            @Nullable Long leftBytes,
-            long bytesPerSecond,
-            @Nullable Long secondsLeft,
-            @Nullable String lastError,
-            long failures) {}
+        HealthReport health, ClusterState cluster, TrafficReport traffic, List<JobInfo> jobs, String jobsProblem) {
 
     public static void show(Visit visit) throws IOException {
         if (!visit.offers("GET /storage/health")) {
@@ -51,19 +31,19 @@ public record OverviewPage(
             return;
         }
         ApiCalls api = visit.api();
-        List<JobRow> jobs = List.of();
+        List<JobInfo> jobs = List.of();
         String jobsProblem = "";
         try {
-            jobs = api.items("/storage/jobs", JobRow.class);
+            jobs = api.items("/storage/jobs", JobInfo.class);
         } catch (Problem e) {
             jobsProblem = Reasons.of(e);
         }
         visit.render(
                 "overview",
                 new OverviewPage(
-                        api.get("/storage/health", Health.class),
+                        api.get("/storage/health", HealthReport.class),
                         api.get("/storage/cluster", ClusterState.class),
-                        api.get("/storage/traffic", TrafficHistory.Overview.class),
+                        api.get("/storage/traffic", TrafficReport.class),
                         jobs,
                         jobsProblem));
     }
@@ -101,7 +81,7 @@ public record OverviewPage(
     /** Whether several nodes store on the same disk. */
     public boolean hasSharedDisk() {
         List<String> disks = health.nodes().stream()
-                .map(ListedNode::diskId)
+                .map(NodeStatus::diskId)
                 .filter(id -> !id.isEmpty())
                 .toList();
         return Set.copyOf(disks).size() < disks.size();

@@ -1,14 +1,12 @@
 package io.moorage.console.cluster;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.admin.control.RateLimits;
-import io.moorage.api.cluster.ResourceAccess.ClusterState;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
-import io.moorage.console.volumes.ListedVolume;
+import io.moorage.console.volumes.VolumeFacts;
 import io.moorage.console.volumes.VolumePage;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
@@ -18,11 +16,14 @@ import io.moorage.console.web.Visit;
 import io.moorage.crds.Moorage;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.Reasons;
+import io.moorage.sdk.model.ClusterState;
+import io.moorage.sdk.model.RequestRates;
+import io.moorage.sdk.model.UserInfo;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -33,47 +34,22 @@ public final class UsersPage {
     private static final String NOT_MANAGED =
             "Nothing has changed yet: API servers change users only if the StorageCluster has spec.api.manageUsers.";
 
-    /** A user as the REST API shows it. */
-    public record ListedUser(
-            String name,
-            String accessKeyId,
-            boolean suspended,
-            String clusterRole,
-            List<GrantRow> grants,
-            List<SubjectRow> subjects,
-            RateLimits rateLimits,
-            String createdAt) {}
-
-    /** A grant. Its prefix is "" for the whole volume. */
-    public record GrantRow(String volume, String prefix, String access) {
-        /** Returns the form of the option --grant. */
-        public String text() {
-            return volume + (prefix.isEmpty() ? "" : "/" + prefix) + ":" + access;
-        }
-    }
-
-    /** Whose tokens sign in as a user. */
-    public record SubjectRow(String kind, String name) {}
-
-    /** Whether a user may do something, and by which rule. */
-    public record Verdict(boolean allowed, String rule, String publicAccess) {}
-
     /** The verdict is null unless the query asks for one. */
     public record UserList(
-            Slice<ListedUser> users,
+            Slice<UserInfo> users,
             boolean isManaged,
             List<String> volumes,
-            @Nullable Verdict verdict,
+            UserInfo.@Nullable Verdict verdict,
             String verdictProblem) {}
 
     /** One user. */
-    public record UserForm(ListedUser user, boolean isManaged, List<String> volumes) {}
+    public record UserForm(UserInfo user, boolean isManaged, List<String> volumes) {}
 
     private UsersPage() {}
 
     public static void list(Visit visit) throws IOException {
-        Slice<ListedUser> users = Slice.of(visit, visit.api().items(PATH, ListedUser.class), ListedUser::name);
-        Verdict verdict = null;
+        Slice<UserInfo> users = Slice.of(visit, visit.api().items(PATH, UserInfo.class), UserInfo::name);
+        UserInfo.Verdict verdict = null;
         String problem = "";
         if (!visit.param("who").isEmpty()) {
             try {
@@ -87,7 +63,7 @@ public final class UsersPage {
                                         visit.param("volume"),
                                         "key",
                                         visit.param("key")),
-                                Verdict.class);
+                                UserInfo.Verdict.class);
             } catch (Problem e) {
                 problem = Reasons.of(e);
             }
@@ -102,7 +78,7 @@ public final class UsersPage {
     public static Outcome create(Visit visit) throws IOException {
         String name = visit.required("name").strip();
         String role = visit.required("clusterRole");
-        List<GrantRow> grants = grants(visit);
+        List<UserInfo.Grant> grants = grants(visit);
         ClusterState cluster = cluster(visit);
         if (!cluster.managesUsers()) {
             ObjectNode spec = JsonNodeFactory.instance.objectNode();
@@ -116,7 +92,8 @@ public final class UsersPage {
                     NOT_MANAGED + " The operator writes the key to the Secret " + name + ".",
                     VolumePage.applyCommand("StorageUser", cluster.namespace(), name, spec));
         }
-        JsonNode user = visit.api().send("POST", PATH, Map.of("name", name, "clusterRole", role, "grants", grants));
+        UserInfo user = visit.api()
+                .send("POST", PATH, new UserInfo.Request(name, role, grants, null, null, null), UserInfo.class);
         List<String> arguments = new ArrayList<>(List.of(name));
         if (!role.equals("None") || grants.isEmpty()) {
             arguments.addAll(List.of("--cluster-role", role));
@@ -128,9 +105,9 @@ public final class UsersPage {
     public static Outcome save(Visit visit) throws IOException {
         String name = find(visit).name();
         String role = visit.required("clusterRole");
-        List<GrantRow> grants = grants(visit);
-        List<SubjectRow> subjects = visit.fields().rows("subject", "kind").stream()
-                .map(row -> new SubjectRow(row.get(1), row.get(0).strip()))
+        List<UserInfo.Grant> grants = grants(visit);
+        List<UserInfo.Subject> subjects = visit.fields().rows("subject", "kind").stream()
+                .map(row -> new UserInfo.Subject(row.get(1), row.get(0).strip()))
                 .toList();
         boolean suspended = visit.fields().has("suspended");
         RateLimits limits = new RateLimits(limit(visit, "requestsPerSecond"), limit(visit, "bytesPerSecond"));
@@ -156,17 +133,13 @@ public final class UsersPage {
                 .send(
                         "PATCH",
                         path(name),
-                        Map.of(
-                                "clusterRole",
+                        new UserInfo.Changes(
                                 role,
-                                "grants",
                                 grants,
-                                "subjects",
                                 subjects,
-                                "suspended",
                                 suspended,
-                                "rateLimits",
-                                limits));
+                                new RequestRates.Changes(limits.requestsPerSecond(), limits.bytesPerSecond())),
+                        UserInfo.class);
         return Outcome.done(page(name), "User " + name + " is saved.", command);
     }
 
@@ -183,7 +156,7 @@ public final class UsersPage {
                         + Instant.now().getEpochSecond());
         return cluster.managesUsers()
                 ? withKey(
-                        visit.api().send("POST", path(name) + "/key?revoke=" + revokes),
+                        visit.api().send("POST", path(name) + "/key?revoke=" + revokes, null, UserInfo.class),
                         "User " + name + " has a new key. "
                                 + (revokes
                                         ? "The former one has ended, with its logins and shared links."
@@ -203,25 +176,21 @@ public final class UsersPage {
         return Outcome.done("users", "User " + name + " is deleted.", ShellLine.of("moorage user rm", name));
     }
 
-    private static Outcome withKey(JsonNode user, String text, String command) {
-        String key = "AWS_ACCESS_KEY_ID=" + user.path("accessKeyId").asText() + "\nAWS_SECRET_ACCESS_KEY="
-                + user.path("secretAccessKey").asText();
-        return Outcome.done(
-                        page(user.path("name").asText()),
-                        text + " Copy the secret now: the console shows it only once.",
-                        command)
+    private static Outcome withKey(UserInfo user, String text, String command) {
+        String key = "AWS_ACCESS_KEY_ID=" + user.accessKeyId() + "\nAWS_SECRET_ACCESS_KEY=" + user.secretAccessKey();
+        return Outcome.done(page(user.name()), text + " Copy the secret now: the console shows it only once.", command)
                 .showing(new Outcome.Snippet("Access key", key, false));
     }
 
-    private static List<GrantRow> grants(Visit visit) {
+    private static List<UserInfo.Grant> grants(Visit visit) {
         return visit.fields().rows("grantVolume", "grantPrefix", "grantAccess").stream()
-                .map(row -> new GrantRow(row.get(0).strip(), row.get(1), row.get(2)))
+                .map(row -> new UserInfo.Grant(row.get(0).strip(), row.get(1), row.get(2)))
                 .toList();
     }
 
-    private static ArrayNode specOf(List<GrantRow> grants) {
+    private static ArrayNode specOf(List<UserInfo.Grant> grants) {
         ArrayNode spec = JsonNodeFactory.instance.arrayNode();
-        for (GrantRow grant : grants) {
+        for (UserInfo.Grant grant : grants) {
             ObjectNode item = spec.addObject().put("volume", grant.volume()).put("access", grant.access());
             if (!grant.prefix().isEmpty()) {
                 item.put("prefix", grant.prefix());
@@ -230,7 +199,7 @@ public final class UsersPage {
         return spec;
     }
 
-    private static void addSubject(ObjectNode item, SubjectRow subject) {
+    private static void addSubject(ObjectNode item, UserInfo.Subject subject) {
         int slash = subject.kind().equals("ServiceAccount") ? subject.name().indexOf('/') : -1;
         item.put("kind", subject.kind()).put("name", subject.name().substring(slash + 1));
         if (slash >= 0) {
@@ -242,9 +211,9 @@ public final class UsersPage {
         return visit.param(field).isBlank() ? 0 : HttpExchange.number(field, visit.param(field), 0, Long.MAX_VALUE);
     }
 
-    private static ListedUser find(Visit visit) throws IOException {
+    private static UserInfo find(Visit visit) throws IOException {
         String name = visit.required("user");
-        return visit.api().items(PATH, ListedUser.class).stream()
+        return visit.api().items(PATH, UserInfo.class).stream()
                 .filter(user -> user.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> Problem.notFound("there is no user '" + name + "'"));
@@ -255,10 +224,7 @@ public final class UsersPage {
     }
 
     private static List<String> volumeNames(Visit visit) throws IOException {
-        return ListedVolume.all(visit).stream()
-                .map(ListedVolume::name)
-                .limit(1000)
-                .toList();
+        return VolumeFacts.all(visit).stream().map(VolumeInfo::name).limit(1000).toList();
     }
 
     private static String kubectl(ClusterState cluster, String verb, String... arguments) {

@@ -3,13 +3,14 @@ package io.moorage.console.files;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.CapturedResponse;
 import io.moorage.api.s3.bucket.Tags;
-import io.moorage.console.volumes.ListedVolume;
+import io.moorage.console.volumes.VolumeFacts;
 import io.moorage.console.web.ApiCalls;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.Reasons;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,7 +34,7 @@ import org.w3c.dom.Node;
  */
 @NullMarked
 public record FilePage(
-        ListedVolume volume,
+        VolumeInfo volume,
         FileAddress file,
         @Nullable FileFacts facts,
         Preview preview,
@@ -72,7 +73,7 @@ public record FilePage(
             visit.redirect(file.page());
             return;
         }
-        ListedVolume volume = ListedVolume.get(visit, file.volume());
+        VolumeInfo volume = VolumeFacts.get(visit, file.volume());
         List<VersionRow> versions = volume.keepsVersions() && file.isPresent() ? versions(visit, file) : List.of();
         FileFacts facts = versions.isEmpty()
                 ? FileFacts.get(visit, file)

@@ -1,19 +1,21 @@
 package io.moorage.console.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.users.Users.AccessGrant;
-import io.moorage.console.volumes.ListedVolume;
+import io.moorage.console.volumes.VolumeFacts;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
 import io.moorage.console.web.Slice;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
+import io.moorage.sdk.model.FileListing;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public record FilesPage(
-        ListedVolume volume,
+        VolumeInfo volume,
         FileAddress directory,
         String filter,
         List<FileRow> rows,
@@ -46,11 +48,7 @@ public record FilesPage(
             @Nullable String modifiedAt) {}
 
     /** The volumes, for a page that needs one. */
-    public record Chooser(String route, Slice<ListedVolume> volumes) {}
-
-    record ListedFile(String key, long size, @Nullable String modifiedAt) {}
-
-    record Listing(List<ListedFile> items, List<String> commonPrefixes, boolean truncated, String next) {}
+    public record Chooser(String route, Slice<VolumeInfo> volumes) {}
 
     public static void show(Visit visit) throws IOException {
         if (choosesVolume(visit, "files")) {
@@ -58,7 +56,7 @@ public record FilesPage(
         }
         FileAddress given = FileAddress.of(visit);
         FileAddress directory = given.isDirectory() ? given : given.withPath(given.path() + "/");
-        ListedVolume volume = ListedVolume.get(visit, directory.volume());
+        VolumeInfo volume = VolumeFacts.get(visit, directory.volume());
         String filter = visit.param("filter");
         String prefix = directory.path() + filter;
         List<FileRow> granted = visit.may(Permission.LIST, Scope.below(volume.name(), prefix))
@@ -68,16 +66,16 @@ public record FilesPage(
             visit.render("files", new FilesPage(volume, directory, filter, granted, true, "", true));
             return;
         }
-        Listing listing = visit.api()
+        FileListing listing = visit.api()
                 .get(
                         directory
                                 .withPath("")
                                 .rest("prefix", prefix, "startAfter", visit.param("after"), "limit", PAGE_SIZE),
-                        Listing.class);
+                        FileListing.class);
         Stream<FileRow> directories = listing.commonPrefixes().stream().map(path -> row(directory, path, 0, null));
         Stream<FileRow> files = listing.items().stream()
                 .filter(item -> !item.key().equals(directory.path()))
-                .map(item -> row(directory, item.key(), item.size(), item.modifiedAt()));
+                .map(item -> row(directory, item.key(), item.size(), Objects.toString(item.modifiedAt(), null)));
         visit.render(
                 "files",
                 new FilesPage(
@@ -95,11 +93,11 @@ public record FilesPage(
         if (!visit.param("volume").isEmpty()) {
             return false;
         }
-        List<ListedVolume> all = ListedVolume.all(visit);
+        List<VolumeInfo> all = VolumeFacts.all(visit);
         if (all.size() == 1) {
             visit.redirect(Href.to(route, "volume", all.get(0).name()));
         } else {
-            visit.render("chooser", new Chooser(route, Slice.of(visit, all, ListedVolume::name)));
+            visit.render("chooser", new Chooser(route, Slice.of(visit, all, VolumeInfo::name)));
         }
         return true;
     }
@@ -170,11 +168,15 @@ public record FilesPage(
     public static Outcome delete(Visit visit) throws IOException {
         FileAddress address = FileAddress.ofKey(visit);
         visit.confirm(address.name());
-        JsonNode answer = visit.api().send("DELETE", address.rest("recursive", address.isDirectory() ? "true" : ""));
-        String what = Words.name(address.name())
-                + (address.isDirectory()
-                        ? " with " + Words.count(answer.path("deleted").asLong(), "entry")
-                        : "");
+        String what = Words.name(address.name());
+        if (address.isDirectory()) {
+            long deleted = visit.api()
+                    .send("DELETE", address.rest("recursive", "true"), null, FileListing.Deleted.class)
+                    .deleted();
+            what += " with " + Words.count(deleted, "entry");
+        } else {
+            visit.api().send("DELETE", address.rest());
+        }
         return Outcome.done(
                 address.parent().page(),
                 "Deleted " + what + ".",

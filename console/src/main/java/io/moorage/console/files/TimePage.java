@@ -1,9 +1,8 @@
 package io.moorage.console.files;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.security.Authorizer.Permission;
-import io.moorage.console.volumes.ListedVolume;
+import io.moorage.console.volumes.VolumeFacts;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
@@ -11,6 +10,10 @@ import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.Reasons;
+import io.moorage.sdk.model.SnapshotInfo;
+import io.moorage.sdk.model.StateDifference;
+import io.moorage.sdk.model.StateRestore;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,6 +22,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -32,10 +36,10 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public record TimePage(
-        ListedVolume volume,
+        VolumeInfo volume,
         FileAddress address,
-        List<SnapshotRow> snapshots,
-        @Nullable Differences difference,
+        List<SnapshotInfo> snapshots,
+        @Nullable StateDifference difference,
         boolean isFirst,
         String problem) {
     private static final String PAGE_SIZE = "100";
@@ -47,34 +51,17 @@ public record TimePage(
             Duration.ofDays(2),
             Duration.ofDays(7));
 
-    /** A snapshot. One with a resource is deleted in Kubernetes. */
-    public record SnapshotRow(String name, String createdAt, long entries, long bytes, boolean hasResource) {}
-
-    /** A page of the difference. It may be empty although it is truncated. */
-    public record Differences(List<ChangeRow> items, boolean truncated, String next) {}
-
-    /** A key that was added, changed or removed since. */
-    public record ChangeRow(
-            String key,
-            String change,
-            @Nullable Side from,
-            @Nullable Side to) {}
-
-    /** An entry in one of the two states. */
-    public record Side(long size) {}
-
     public static void show(Visit visit) throws IOException {
         if (FilesPage.choosesVolume(visit, "time")) {
             return;
         }
         FileAddress address = readable(visit, FileAddress.of(visit));
-        ListedVolume volume = ListedVolume.get(visit, address.volume());
-        List<SnapshotRow> snapshots =
-                visit.api().items(Href.volume(volume.name()) + "/snapshots", SnapshotRow.class).stream()
-                        .sorted(Comparator.comparing((SnapshotRow row) -> Instant.parse(row.createdAt()))
-                                .reversed())
+        VolumeInfo volume = VolumeFacts.get(visit, address.volume());
+        List<SnapshotInfo> snapshots =
+                visit.api().items(Href.volume(volume.name()) + "/snapshots", SnapshotInfo.class).stream()
+                        .sorted(Comparator.comparing(SnapshotInfo::createdAt).reversed())
                         .toList();
-        Differences difference = null;
+        StateDifference difference = null;
         String problem = "";
         try {
             if (!address.isPresent()) {
@@ -88,7 +75,7 @@ public record TimePage(
                         visit.param("after"),
                         "limit",
                         PAGE_SIZE);
-                difference = visit.api().get(target, Differences.class);
+                difference = visit.api().get(target, StateDifference.class);
             }
         } catch (Problem e) {
             problem = Reasons.of(e);
@@ -117,7 +104,7 @@ public record TimePage(
     /** Returns some moments of the history window, by how long ago they were. */
     public Map<String, String> moments() {
         Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-        Instant horizon = volume.historySince() == null ? now : Instant.parse(volume.historySince());
+        Instant horizon = Objects.requireNonNullElse(volume.historySince(), now);
         Map<String, String> moments = new LinkedHashMap<>();
         STEPS.stream()
                 .filter(step -> now.minus(step).isAfter(horizon))
@@ -138,9 +125,9 @@ public record TimePage(
                 .send(
                         "POST",
                         Href.volume(address.volume()) + "/snapshots",
-                        wanted.isEmpty() ? Map.of() : Map.of("name", wanted))
-                .path("name")
-                .asText();
+                        new SnapshotInfo.Request(wanted.isEmpty() ? null : wanted),
+                        SnapshotInfo.class)
+                .name();
         return Outcome.done(
                 address.withState(name).href("time"),
                 "Snapshot " + name + " is created.",
@@ -162,34 +149,35 @@ public record TimePage(
     public static Outcome restore(Visit visit) throws IOException {
         FileAddress shown = FileAddress.of(visit);
         FileAddress source = new FileAddress(shown.volume(), visit.param("only"), visit.required("from"));
-        JsonNode result = visit.api()
+        StateRestore.Result result = visit.api()
                 .send(
                         "POST",
                         Href.volume(source.volume()) + "/restore",
-                        Map.of("from", source.state(), "path", source.path(), "allowMissing", true));
+                        new StateRestore(source.state(), source.path(), null, true),
+                        StateRestore.Result.class);
         // "moorage snapshot restore" refuses a path that the state lacks.
         boolean wasMissing = !source.path().isEmpty()
-                && result.path("removed").asLong() > 0
+                && result.removed() > 0
                 && visit.api().isMissing(visit.api().request("HEAD", source.rest()));
         String command = wasMissing
                 ? ShellLine.of(
                         source.isDirectory() ? "moorage rm -r" : "moorage rm",
                         source.withState("").text())
                 : ShellLine.of("moorage snapshot restore", source.text());
-        if (!result.hasNonNull("undoSnapshot")) {
+        String undo = result.undoSnapshot();
+        if (undo == null) {
             return Outcome.done(shown.href("time"), "Nothing differs, so nothing was restored.", command);
         }
         String counts = Stream.of(
-                        Map.entry("added", "brought back"),
-                        Map.entry("changed", "replaced"),
-                        Map.entry("removed", "removed"))
-                .filter(kind -> result.path(kind.getKey()).asLong() > 0)
-                .map(kind -> Words.number(result.path(kind.getKey()).asLong()) + " " + kind.getValue())
+                        Map.entry("brought back", result.added()),
+                        Map.entry("replaced", result.changed()),
+                        Map.entry("removed", result.removed()))
+                .filter(kind -> kind.getValue() > 0)
+                .map(kind -> Words.number(kind.getValue()) + " " + kind.getKey())
                 .collect(Collectors.joining(", "));
         String text =
                 "Restored " + Words.name(source.name()) + ": " + counts + ". A new snapshot keeps the state before.";
         return Outcome.done(shown.href("time"), text, command)
-                .withUndo(shown.href(
-                        "restore", "from", result.path("undoSnapshot").asText(), "only", source.path()));
+                .withUndo(shown.href("restore", "from", undo, "only", source.path()));
     }
 }

@@ -14,11 +14,11 @@ import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.console.signin.Logins.SignInOrigin;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.Reasons;
+import io.moorage.sdk.model.ServerSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
@@ -85,13 +85,7 @@ public final class SignInPage {
         visit.exchange()
                 .json(
                         201,
-                        Map.of(
-                                "path",
-                                "/console/sign-in#" + token,
-                                "user",
-                                user,
-                                "validSeconds",
-                                LINK_LIFETIME.toSeconds()));
+                        new ServerSettings.ConsoleLink("/console/sign-in#" + token, user, LINK_LIFETIME.toSeconds()));
     }
 
     public void byLink(Visit visit) {

@@ -4,8 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
-import io.moorage.api.cluster.ResourceAccess.Protection;
-import io.moorage.api.cluster.ResourceAccess.VolumeResource;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.console.web.Href;
@@ -16,6 +14,12 @@ import io.moorage.console.web.Words;
 import io.moorage.crds.Moorage;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.config.Documents;
+import io.moorage.sdk.model.Protection;
+import io.moorage.sdk.model.VolumeChanges;
+import io.moorage.sdk.model.VolumeChangesBuilder;
+import io.moorage.sdk.model.VolumeInfo;
+import io.moorage.sdk.model.VolumeResource;
+import io.moorage.sdk.model.Wire;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -32,19 +36,19 @@ public final class VolumePage {
             .build();
 
     /** The protection is null if the user may not see it here. */
-    public record Summary(ListedVolume volume, @Nullable Protection protection) {}
+    public record Summary(VolumeInfo volume, @Nullable Protection protection) {}
 
     /** The JSON has the values of the {@link VolumeSetting}s. */
-    public record Settings(ListedVolume volume, JsonNode json) {}
+    public record Settings(VolumeInfo volume, JsonNode json) {}
 
     /** A document to edit. Only a manifest has a generation. */
-    public record Editor(ListedVolume volume, String text, long generation) {}
+    public record Editor(VolumeInfo volume, String text, long generation) {}
 
     private VolumePage() {}
 
     public static void summary(Visit visit) throws IOException {
         String name = visit.required("volume");
-        ListedVolume volume = ListedVolume.get(visit, name);
+        VolumeInfo volume = VolumeFacts.get(visit, name);
         boolean seesProtection = visit.manages(name) || visit.offers("GET /storage/health");
         visit.render(
                 "volume",
@@ -55,9 +59,8 @@ public final class VolumePage {
 
     public static void settings(Visit visit) throws IOException {
         String name = visit.required("volume");
-        visit.render(
-                "settings",
-                new Settings(ListedVolume.get(visit, name), visit.api().get(Href.volume(name), JsonNode.class)));
+        VolumeInfo volume = VolumeFacts.get(visit, name);
+        visit.render("settings", new Settings(volume, Wire.JSON.valueToTree(volume)));
     }
 
     public static Outcome saveSettings(Visit visit) throws IOException {
@@ -67,9 +70,9 @@ public final class VolumePage {
             throw Problem.invalid("no setting was changed");
         }
         String reason = visit.api()
-                .send("PATCH", Href.volume(name), changes.body())
-                .at("/status/reason")
-                .asText();
+                .send("PATCH", Href.volume(name), changes.body(), VolumeInfo.class)
+                .status()
+                .reason();
         return Outcome.done(
                 Href.to("settings", "volume", name),
                 "The settings are saved. " + Words.sentence(reason),
@@ -93,7 +96,14 @@ public final class VolumePage {
     public static Outcome encrypt(Visit visit) throws IOException {
         String name = visit.required("volume");
         String secret = visit.required("keySecret").strip();
-        visit.api().send("PATCH", Href.volume(name) + "?wait=1s", Map.of("encryption", Map.of("keySecret", secret)));
+        visit.api()
+                .send(
+                        "PATCH",
+                        Href.volume(name) + "?wait=1s",
+                        VolumeChangesBuilder.builder()
+                                .encryption(new VolumeChanges.KeyChoice(secret, null))
+                                .build(),
+                        VolumeInfo.class);
         return Outcome.done(
                 Href.to("volume", "volume", name),
                 "The volume gets the key in Secret " + secret + ". Keep a copy of it: without it, the data is lost.",
@@ -111,7 +121,7 @@ public final class VolumePage {
     }
 
     public static void policy(Visit visit) throws IOException {
-        ListedVolume volume = ListedVolume.get(visit, visit.required("volume"));
+        VolumeInfo volume = VolumeFacts.get(visit, visit.required("volume"));
         String text;
         try {
             text = new String(
@@ -153,9 +163,7 @@ public final class VolumePage {
         visit.render(
                 "manifest",
                 new Editor(
-                        ListedVolume.get(visit, name),
-                        YAML.writeValueAsString(resource.spec()),
-                        resource.generation()));
+                        VolumeFacts.get(visit, name), YAML.writeValueAsString(resource.spec()), resource.generation()));
     }
 
     public static Outcome saveManifest(Visit visit) throws IOException {
@@ -169,15 +177,18 @@ public final class VolumePage {
         if (!spec.isObject()) {
             throw Problem.invalid("the spec must be a mapping of fields, such as 'replicas: 3'");
         }
-        JsonNode saved = visit.api()
+        VolumeResource saved = visit.api()
                 .send(
                         "PUT",
                         Href.volume(name) + "/resource",
-                        Map.of("generation", visit.required("generation"), "spec", spec));
+                        new VolumeResource.Replacement(
+                                HttpExchange.number("generation", visit.required("generation"), 0, Long.MAX_VALUE),
+                                spec),
+                        VolumeResource.class);
         return Outcome.done(
                 Href.to("manifest", "volume", name),
                 "The spec is saved. The operator carries it out.",
-                applyCommand("Volume", saved.path("namespace").asText(), name, saved.path("spec")));
+                applyCommand("Volume", saved.namespace(), name, saved.spec()));
     }
 
     /** Returns the command that applies a resource. */

@@ -1,6 +1,5 @@
 package io.moorage.console.volumes;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.api.errors.Problem;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
@@ -8,27 +7,30 @@ import io.moorage.console.web.ShellLine;
 import io.moorage.console.web.Slice;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.PointInTime;
+import io.moorage.sdk.model.NewVolume;
+import io.moorage.sdk.model.VolumeChanges;
+import io.moorage.sdk.model.VolumeChangesBuilder;
+import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /** The list of volumes: create, clone, delete, bring back. */
 @NullMarked
-public record VolumesPage(Slice<ListedVolume> volumes, List<ListedVolume> deleted) {
+public record VolumesPage(Slice<VolumeInfo> volumes, List<VolumeInfo> deleted) {
     public static void show(Visit visit) throws IOException {
         visit.render(
                 "volumes",
                 new VolumesPage(
-                        Slice.of(visit, ListedVolume.all(visit), ListedVolume::name),
-                        visit.api().items("/storage/volumes?deleted=true", ListedVolume.class)));
+                        Slice.of(visit, VolumeFacts.all(visit), VolumeInfo::name),
+                        visit.api().items("/storage/volumes?deleted=true", VolumeInfo.class)));
     }
 
     public static Outcome create(Visit visit) throws IOException {
         String name = visit.required("name").strip();
         VolumeSetting.Changes settings = VolumeSetting.changes(visit.fields());
-        JsonNode volume =
-                visit.api().send("POST", "/storage/volumes", settings.body().put("name", name));
+        VolumeInfo volume =
+                visit.api().send("POST", "/storage/volumes", settings.body().put("name", name), VolumeInfo.class);
         return created(
                 volume, "is created", ShellLine.of(ShellLine.of("moorage volume create", name), settings.options()));
     }
@@ -37,10 +39,11 @@ public record VolumesPage(Slice<ListedVolume> volumes, List<ListedVolume> delete
         String name = visit.required("name").strip();
         String source = visit.required("volume");
         String state = visit.param("state");
-        Map<String, String> origin = state.isEmpty()
-                ? Map.of("volume", source)
-                : Map.of("volume", source, PointInTime.isTime(state) ? "at" : "snapshot", state);
-        JsonNode volume = visit.api().send("POST", "/storage/volumes", Map.of("name", name, "cloneFrom", origin));
+        boolean isTime = PointInTime.isTime(state);
+        NewVolume.Origin origin =
+                new NewVolume.Origin(source, state.isEmpty() || isTime ? null : state, isTime ? state : null);
+        VolumeInfo volume = visit.api()
+                .send("POST", "/storage/volumes", NewVolume.named(name).clonedFrom(origin), VolumeInfo.class);
         return created(
                 volume,
                 "is a clone of " + source,
@@ -51,25 +54,24 @@ public record VolumesPage(Slice<ListedVolume> volumes, List<ListedVolume> delete
     public static Outcome bringBack(Visit visit) throws IOException {
         String name = visit.required("volume");
         String key = visit.param("keySecret");
-        Map<String, Object> body =
-                key.isEmpty() ? Map.of("name", name) : Map.of("name", name, "encryption", Map.of("keySecret", key));
+        NewVolume body = NewVolume.named(name)
+                .withSettings(VolumeChangesBuilder.builder()
+                        .encryption(key.isEmpty() ? null : new VolumeChanges.KeyChoice(key, null))
+                        .build());
         return created(
-                visit.api().send("POST", "/storage/volumes", body),
+                visit.api().send("POST", "/storage/volumes", body, VolumeInfo.class),
                 "is back with its files; check its policy and its other settings",
                 ShellLine.of(
                         "moorage volume create", key.isEmpty() ? List.of(name) : List.of(name, "--key-secret", key)));
     }
 
-    private static Outcome created(JsonNode volume, String result, String command) {
-        String name = volume.path("name").asText();
-        boolean isPending = volume.at("/status/phase").asText().equals("Pending");
+    private static Outcome created(VolumeInfo volume, String result, String command) {
+        String name = volume.name();
+        boolean isPending = volume.isPending();
         return Outcome.done(
                 Href.to("volume", "volume", name),
                 "Volume " + name + " "
-                        + (isPending
-                                ? "is being created: "
-                                        + volume.at("/status/reason").asText()
-                                : result) + ".",
+                        + (isPending ? "is being created: " + volume.status().reason() : result) + ".",
                 command);
     }
 

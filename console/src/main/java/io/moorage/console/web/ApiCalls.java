@@ -1,6 +1,5 @@
 package io.moorage.console.web;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.javalin.http.HttpStatus;
@@ -9,6 +8,8 @@ import io.moorage.api.http.CapturedResponse;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.InternalRequest;
 import io.moorage.api.security.Principal;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.Wire;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.parsers.ParserConfigurationException;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.w3c.dom.Element;
 import org.w3c.dom.Node;
 import org.xml.sax.InputSource;
@@ -26,8 +28,7 @@ import org.xml.sax.SAXException;
 /** Calls the REST and S3 APIs of this server as one user. Their errors become {@link Problem}s. Not thread-safe. */
 @NullMarked
 public final class ApiCalls {
-    private static final ObjectMapper JSON =
-            new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+    private static final ObjectMapper JSON = Wire.JSON;
 
     private final HttpExchange exchange;
     private final Principal sender;
@@ -47,16 +48,18 @@ public final class ApiCalls {
     }
 
     /** Sends a request without a body. */
-    public JsonNode send(String method, String target) throws IOException {
-        return JSON.readTree(call(request(method, target)).body());
+    public void send(String method, String target) throws IOException {
+        call(request(method, target));
     }
 
-    /** Sends a request whose body is JSON. */
-    public JsonNode send(String method, String target, Object body) throws IOException {
-        return JSON.readTree(call(request(method, target)
-                        .header("Content-Type", "application/json")
-                        .body(JSON.writeValueAsBytes(body)))
-                .body());
+    /** Sends a request whose body is JSON, unless it is null, and reads the answer. */
+    public <T extends Record> T send(String method, String target, @Nullable Object body, Class<T> answer)
+            throws IOException {
+        InternalRequest request = request(method, target);
+        if (body != null) {
+            request.header("Content-Type", "application/json").body(JSON.writeValueAsBytes(body));
+        }
+        return JSON.readValue(call(request).body(), answer);
     }
 
     public InternalRequest request(String method, String target) {
@@ -91,11 +94,8 @@ public final class ApiCalls {
             return response;
         }
         if (Objects.requireNonNullElse(response.getContentType(), "").contains("json")) {
-            JsonNode problem = JSON.readTree(response.body());
-            throw new Problem(
-                    status,
-                    problem.path("type").asText().replaceFirst(".*/", ""),
-                    problem.path("detail").asText());
+            ApiException problem = ApiException.of(status, response.body(), "");
+            throw new Problem(status, problem.code(), problem.getMessage());
         }
         // S3 answers HEAD without a document.
         String message = response.body().length == 0

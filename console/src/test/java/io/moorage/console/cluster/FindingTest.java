@@ -2,52 +2,45 @@ package io.moorage.console.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.moorage.admin.control.ManagedVolume.EncryptionState;
-import io.moorage.api.cluster.ResourceAccess.ClusterCondition;
-import io.moorage.api.cluster.ResourceAccess.ClusterState;
-import io.moorage.api.cluster.TrafficHistory.Growth;
-import io.moorage.api.cluster.TrafficHistory.Overview;
-import io.moorage.client.cluster.LossTolerance;
-import io.moorage.console.cluster.OverviewPage.Health;
-import io.moorage.console.cluster.OverviewPage.JobRow;
-import io.moorage.console.volumes.ListedVolume;
+import io.moorage.sdk.model.ClusterState;
+import io.moorage.sdk.model.ClusterState.ClusterCondition;
+import io.moorage.sdk.model.HealthReport;
+import io.moorage.sdk.model.JobInfo;
+import io.moorage.sdk.model.NodeStatus;
+import io.moorage.sdk.model.TrafficReport;
+import io.moorage.sdk.model.TrafficReport.Growth;
+import io.moorage.sdk.model.VolumeInfo;
+import io.moorage.sdk.model.Wire;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class FindingTest {
-    private static ListedVolume volume(String name, String phase, EncryptionState encryption) {
-        return new ListedVolume(
-                name,
-                3,
-                "quorum",
-                "disabled",
-                new ListedVolume.Quota(0, 0),
-                "lz4",
-                false,
-                new ListedVolume.Coding(null, 0, 0, new LossTolerance(2, 0), new LossTolerance(1, 0)),
-                0,
-                null,
-                encryption,
-                null,
-                new ListedVolume.Usage(0, 0, 0, 0, 0),
-                new ListedVolume.State(phase, "why", List.of()),
-                "");
+    private static VolumeInfo volume(String name, String phase, VolumeInfo.Encryption encryption) {
+        Map<String, Object> fields =
+                new HashMap<>(Map.of("name", name, "status", Map.of("phase", phase, "reason", "why")));
+        fields.put("encryption", encryption);
+        return Wire.JSON.convertValue(fields, VolumeInfo.class);
     }
 
-    private static ListedNode node(String name, String state) {
-        return new ListedNode(name, state, "none", "", "1", 100, 1, "disk");
+    private static NodeStatus node(String name, String state) {
+        return Wire.JSON.convertValue(Map.of("name", name, "state", state, "diskId", "disk"), NodeStatus.class);
     }
 
     @Test
     void aSilentNodeIsOneFindingHoweverManyVolumesItDegrades() {
-        Health health = new Health(
+        HealthReport health = new HealthReport(
                 "Degraded",
                 "",
                 "",
                 "",
+                "",
+                Map.of(),
+                List.of(),
                 List.of(volume("a", "Degraded", null), volume("b", "Degraded", null)),
                 List.of(node("n0", "Unreachable")));
         assertThat(Finding.of(
@@ -58,9 +51,18 @@ class FindingTest {
 
     private static OverviewPage overview(String nodeState, long freeBytes, long bytesPerDay) {
         return new OverviewPage(
-                new Health("Ready", "", "", "", List.of(), List.of(node("n0", nodeState), node("n1", "Ready"))),
+                new HealthReport(
+                        "Ready",
+                        "",
+                        "",
+                        "",
+                        "",
+                        Map.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(node("n0", nodeState), node("n1", "Ready"))),
                 new ClusterState("main", "storage", List.of(), 2 * freeBytes, freeBytes, true, false),
-                new Overview(List.of(), List.of(), List.of(), new Growth(bytesPerDay, "2026-01-01T00:00:00Z"), ""),
+                new TrafficReport(List.of(), List.of(), List.of(), new Growth(bytesPerDay, "2026-01-01T00:00:00Z"), ""),
                 List.of(),
                 "");
     }
@@ -86,15 +88,18 @@ class FindingTest {
 
     @Test
     void outagesComeFirstAndEveryRunbookExists() throws IOException {
-        Health health = new Health(
+        HealthReport health = new HealthReport(
                 "Degraded",
                 "Kubernetes is away",
                 "",
                 "",
+                "",
+                Map.of(),
+                List.of(),
                 List.of(
                         volume("a", "Degraded", null),
                         volume("b", "Unavailable", null),
-                        volume("c", "Unavailable", new EncryptionState("k", 1, false, "KeyUnavailable", ""))),
+                        volume("c", "Unavailable", new VolumeInfo.Encryption("k", 1, false, "KeyUnavailable", ""))),
                 List.of(node("n0", "Full")));
         List<ClusterCondition> conditions = List.of(
                 new ClusterCondition("Ready", "False", "ApiNotReady", "m"),
@@ -102,7 +107,25 @@ class FindingTest {
                 new ClusterCondition("Progressing", "False", "UpdateStuck", "m"),
                 new ClusterCondition("Degraded", "True", "MoverNotRunning", "m"));
         List<Finding> findings = Finding.of(
-                health, conditions, List.of(new JobRow("j", "retrying", "", null, 0, null, 0, null, "no route", 3)));
+                health,
+                conditions,
+                List.of(new JobInfo(
+                        "j",
+                        "backup",
+                        null,
+                        null,
+                        "retrying",
+                        "",
+                        "",
+                        null,
+                        0,
+                        null,
+                        0,
+                        null,
+                        null,
+                        "no route",
+                        3,
+                        null)));
 
         assertThat(findings)
                 .hasSize(10)

@@ -2,37 +2,35 @@ package io.moorage.mount.remote;
 
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import io.moorage.mount.control.ApiAccess;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.CaCertificates;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountResponse;
+import io.moorage.sdk.http.ApiConnection;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.http.ConnectionPool;
+import io.moorage.sdk.http.Endpoint;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
-import java.util.Deque;
-import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedDeque;
-import javax.net.ssl.SSLContext;
-import org.apache.hc.core5.http.ClassicHttpResponse;
+import java.util.Map;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /** Posts the calls of one mount to an API server, on a pool of {@link ApiConnection}s. Thread-safe. */
 @NullMarked
 public final class HttpTransport implements Transport {
-    private static final long MAX_IDLE_MS = 15_000;
     private static final int MAX_IDLE_CONNECTIONS = 8;
+    private static final int MAX_PROBLEM_BYTES = 16 * 1024;
+    private static final Map<String, String> HEADERS =
+            Map.of("User-Agent", "moorage-mount", "Content-Type", "application/octet-stream");
 
     private final String path;
     private final ResponseMemory responseMemory;
-    private final Deque<ApiConnection> idle = new ConcurrentLinkedDeque<>();
-    private final Set<ApiConnection> busy = ConcurrentHashMap.newKeySet();
-    private @Nullable SSLContext tls;
-    private String tlsTrusts = "";
+    private final ConnectionPool pool = new ConnectionPool(CaCertificates::context, MAX_IDLE_CONNECTIONS, false);
 
     public HttpTransport(String volume, ResponseMemory responseMemory) {
         this.path = "/mounts/" + PercentCoding.encode(volume);
@@ -41,41 +39,56 @@ public final class HttpTransport implements Transport {
 
     @Override
     public MountResponse send(Attempt attempt) throws Failure {
-        ApiConnection connection = takeConnection(attempt.access());
+        ApiAccess access = attempt.access();
+        ApiConnection connection = pool.take(
+                new Endpoint(access.url(), access.certificateAuthority(), access.authorization(), ""),
+                silentMs -> silentMs > attempt.silenceMs() || attempt.waiter().hasGivenUp());
         Stage stage = Stage.UNSENT;
-        boolean reusable = false;
+        boolean isRead = false;
         try {
-            connection.begin(attempt.waiter(), attempt.silenceMs());
-            busy.add(connection);
-            if (!connection.isConnected()) {
-                connection.connect(tlsFor(connection.access()));
-                connection.begin(attempt.waiter(), attempt.silenceMs());
-            }
+            pool.open(connection);
             stage = Stage.SENT;
-            ClassicHttpResponse http = connection.post(path, attempt.request(), attempt.payload());
-            stage = http.getCode() == 200 || http.getCode() == 500 ? Stage.ANSWERED : Stage.SENT;
-            if (http.getCode() != 200) {
-                throw new Failure(RemoteErrors.detail(http), stage, http.getCode(), false);
+            int status = post(connection, attempt);
+            stage = status == 200 || status == 500 ? Stage.ANSWERED : Stage.SENT;
+            if (status != 200) {
+                byte[] problem = connection.body().readNBytes(MAX_PROBLEM_BYTES);
+                throw new Failure(ApiException.of(status, problem, "").getMessage(), stage, status, false);
             }
-            MountResponse response = read(attempt, connection, http);
-            reusable = !http.containsHeader("Connection")
-                    || !http.getFirstHeader("Connection").getValue().equalsIgnoreCase("close");
+            MountResponse response = read(attempt, connection);
+            isRead = true;
             return response;
+        } catch (GeneralSecurityException e) {
+            throw new Failure("the CA certificates cannot be read: " + Reasons.of(e), stage, 0, false);
         } catch (IOException e) {
-            boolean timedOut = connection.hasTimedOut();
+            boolean timedOut = connection.wasStuck() && !attempt.waiter().hasGivenUp();
             throw new Failure(timedOut ? "no answer in time" : Reasons.of(e), stage, 0, timedOut);
         } finally {
-            busy.remove(connection);
-            if (reusable && idle.size() < MAX_IDLE_CONNECTIONS) {
-                idle.push(connection);
-            } else {
-                connection.close();
-            }
+            pool.release(connection, isRead);
         }
     }
 
-    private MountResponse read(Attempt attempt, ApiConnection connection, ClassicHttpResponse http) throws IOException {
-        InputStream body = http.getEntity().getContent();
+    /** Posts the message with its length before it, and the payload after it. Returns the status. */
+    private int post(ApiConnection connection, Attempt attempt) throws IOException {
+        int size = attempt.request().getSerializedSize();
+        ByteBuffer message = ByteBuffer.allocate(CodedOutputStream.computeUInt32SizeNoTag(size) + size);
+        CodedOutputStream.newInstance(message.array()).writeMessageNoTag(attempt.request());
+        MountClient.Payload payload = attempt.payload();
+        MountClient.Payload.Reader reader = payload == null ? buffer -> {} : payload.open();
+        long length = message.capacity() + (payload == null ? 0 : payload.length());
+        return connection
+                .send("POST", path, HEADERS, length, buffer -> {
+                    int count = Math.min(message.remaining(), buffer.remaining());
+                    buffer.put(message.array(), message.position(), count);
+                    message.position(message.position() + count);
+                    if (count == 0) {
+                        reader.fill(buffer);
+                    }
+                })
+                .getCode();
+    }
+
+    private MountResponse read(Attempt attempt, ApiConnection connection) throws IOException {
+        InputStream body = connection.body();
         int length = CodedInputStream.readRawVarint32(body.read(), body);
         MountResponse response;
         try (ResponseMemory.Reservation reserved = responseMemory.reserve(attempt.waiter(), length)) {
@@ -83,7 +96,7 @@ public final class HttpTransport implements Transport {
             ByteStreams.readFully(body, message);
             response = MountResponse.parseFrom(message);
             if (response.getError() == MountError.MOUNT_ERROR_UNSPECIFIED) {
-                attempt.receiver().receive(response, target -> connection.receiveInto(body, target));
+                attempt.receiver().receive(response, connection::receiveInto);
             }
         }
         // Reads what the receiver has left, so that the connection can be used again.
@@ -91,48 +104,13 @@ public final class HttpTransport implements Transport {
         return response;
     }
 
-    private ApiConnection takeConnection(ApiAccess access) {
-        for (ApiConnection connection = idle.poll(); connection != null; connection = idle.poll()) {
-            if (connection.access().equals(access)) {
-                return connection;
-            }
-            connection.close();
-        }
-        return new ApiConnection(access);
-    }
-
-    private synchronized @Nullable SSLContext tlsFor(ApiAccess server) throws IOException {
-        if (!server.url().startsWith("https:")) {
-            return null;
-        }
-        String trusted = server.certificateAuthority();
-        if (tls == null || !tlsTrusts.equals(trusted)) {
-            try {
-                tls = trusted.isEmpty() ? SSLContext.getDefault() : CaCertificates.context(trusted);
-            } catch (GeneralSecurityException e) {
-                throw new IOException("the CA certificates cannot be read: " + Reasons.of(e), e);
-            }
-            tlsTrusts = trusted;
-        }
-        return tls;
-    }
-
     @Override
     public void tick() {
-        busy.forEach(ApiConnection::closeIfStuck);
-        closeIdle(MAX_IDLE_MS);
+        pool.tick();
     }
 
     @Override
     public void closeIdle() {
-        closeIdle(0);
-    }
-
-    private void closeIdle(long idleMs) {
-        for (ApiConnection connection : List.copyOf(idle)) {
-            if (connection.silentMs() >= idleMs && idle.remove(connection)) {
-                connection.close();
-            }
-        }
+        pool.closeIdle();
     }
 }

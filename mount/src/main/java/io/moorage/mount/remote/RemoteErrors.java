@@ -1,24 +1,17 @@
 package io.moorage.mount.remote;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
 import io.moorage.mount.linux.Errno;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountResponse;
-import java.io.IOException;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.jspecify.annotations.NullMarked;
 
 /** Turns the refusals of an API server into errno values. */
 @NullMarked
 public final class RemoteErrors {
-    private static final int MAX_PROBLEM_BYTES = 16 * 1024;
 
     /** An errno does not tell a user enough about these. */
     private static final Set<MountError> WORTH_A_WARNING = EnumSet.of(
@@ -94,24 +87,5 @@ public final class RemoteErrors {
             case 507 -> Errno.ENOSPC;
             default -> Errno.EIO;
         };
-    }
-
-    /** Returns the detail of a problem document (RFC 9457), or else the status. */
-    static String detail(ClassicHttpResponse response) throws IOException {
-        String status = "status " + response.getCode();
-        if (response.getEntity() == null) {
-            return status;
-        }
-        byte[] body = response.getEntity().getContent().readNBytes(MAX_PROBLEM_BYTES);
-        try (JsonParser parser = new JsonFactory().createParser(body)) {
-            while (parser.nextToken() != null) {
-                if (parser.currentToken() == JsonToken.VALUE_STRING && "detail".equals(parser.currentName())) {
-                    return parser.getText();
-                }
-            }
-            return status;
-        } catch (JsonProcessingException e) {
-            return status;
-        }
     }
 }

@@ -21,15 +21,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 
 /**
  * Increments a counter under a lock, with the lock's fencing token as a condition of the write. No increment must get
  * lost, tokens must not go back, and no two clients may be sure to hold the lock at the same time.
  */
-final class LockWorkload implements Workload {
+class LockWorkload implements Workload {
     private static final String COUNTER = "locked-counter";
-    private static final Duration TTL = Duration.ofSeconds(2);
-    private static final Duration WAIT = Duration.ofSeconds(2);
+    static final Duration TTL = Duration.ofSeconds(2);
+    static final Duration WAIT = Duration.ofSeconds(2);
     private static final int INCREMENTS_PER_HOLD = 5;
 
     /** An acknowledged write of the counter. */
@@ -39,8 +40,8 @@ final class LockWorkload implements Workload {
     record Hold(int client, long token, long fromNanos, long untilNanos) {}
 
     private final VolumeClients volume;
-    private final History<String, String> history = new History<>();
-    private final List<FencedWrite> writes = Collections.synchronizedList(new ArrayList<>());
+    final History<String, String> history = new History<>();
+    final List<FencedWrite> writes = Collections.synchronizedList(new ArrayList<>());
     private final List<Hold> holds = Collections.synchronizedList(new ArrayList<>());
 
     LockWorkload(VolumeClients volume) {
@@ -74,16 +75,20 @@ final class LockWorkload implements Workload {
     }
 
     private void use(int client, Lock.Held lock) throws IOException {
+        use(client, lock.token(), lock::isHeld, () -> increment(client, lock));
+    }
+
+    void use(int client, long token, BooleanSupplier isHeld, History.Call<String> increment) throws IOException {
         long from = System.nanoTime();
-        long until = lock.isHeld() ? from : Long.MIN_VALUE;
+        long until = isHeld.getAsBoolean() ? from : Long.MIN_VALUE;
         for (int i = 0; i < INCREMENTS_PER_HOLD; i++) {
-            history.run(COUNTER, client, "increment with token " + lock.token(), () -> increment(client, lock));
+            history.run(COUNTER, client, "increment with token " + token, increment);
             // Read the clock first: isHeld() then covers the moment that is recorded.
             long now = System.nanoTime();
-            until = lock.isHeld() ? now : until;
+            until = isHeld.getAsBoolean() ? now : until;
         }
         if (until > from) {
-            holds.add(new Hold(client, lock.token(), from, until));
+            holds.add(new Hold(client, token, from, until));
         }
     }
 

@@ -15,6 +15,7 @@ import io.moorage.it.s3.S3Clients;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.FormPolicy;
+import io.moorage.sdk.MoorageApi;
 import io.moorage.testkit.TestControlPlane;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -96,6 +97,11 @@ final class Nemesis {
         try (NodeCluster cluster = new NodeCluster(directory, nodes, INDEPENDENT_CLIENTS, node -> SETTINGS, timeline);
                 ApiServerFixture api = new ApiServerFixture(
                         cluster.clients().get(0), cluster.volume().group());
+                MoorageApi sdk = MoorageApi.builder()
+                        .url(api.url())
+                        .accessKey(TestUsers.ADMIN.id(), TestUsers.ADMIN.secret())
+                        .retryFor(Duration.ofSeconds(8))
+                        .build();
                 MountPair mounts = new MountPair()) {
             api.createBucket(cluster.volume().name());
             cluster.extentWorker().mover().connect(api.client());
@@ -121,6 +127,9 @@ final class Nemesis {
                                             cluster.volume().group())))
                     .filter(each -> workloadNames.isEmpty() || workloadNames.contains(each.name()))
                     .toList());
+            SdkWorkloads.of(sdk.keys(cluster.volume().name())).stream()
+                    .filter(each -> workloadNames.isEmpty() || workloadNames.contains(each.name()))
+                    .forEach(workloads::add);
             if (workloadNames.contains("mounts") || workloadNames.isEmpty() && MountPair.isPossible()) {
                 workloads.add(
                         new TwoMountsWorkload(mounts.mount(api, directory.resolve("mounts")), mounts::killDaemon));

@@ -28,11 +28,11 @@ import java.util.stream.LongStream;
  * Puts, swaps, deletes and reads keys. Every key must be a linearizable register, also in the previous values that
  * writes return.
  */
-final class RegisterWorkload implements Workload {
+class RegisterWorkload implements Workload {
     private final VolumeClients volume;
-    private final RotatingKeys keys = new RotatingKeys("register/", 3, 60);
+    private final RotatingKeys keys = new RotatingKeys(name() + "/", 3, 60);
     private final AtomicLong values = new AtomicLong();
-    private final History<Input, Output> history = new History<>();
+    final History<Input, Output> history = new History<>();
     /** The value that each client read last: what it expects in its next swap. */
     private final String[] lastRead = new String[clients()];
 
@@ -62,7 +62,7 @@ final class RegisterWorkload implements Workload {
         }
     }
 
-    private Optional<String> read(String key, int client) throws IOException {
+    Optional<String> read(String key, int client) throws IOException {
         return history.run(key, client, new Read(), () -> {
                     Optional<KeyValue> found = volume.kv(client).get(key, VolumeClients.READ);
                     return new Output(
@@ -73,7 +73,7 @@ final class RegisterWorkload implements Workload {
                 .map(Output::value);
     }
 
-    private void put(String key, int client, String value) throws IOException {
+    void put(String key, int client, String value) throws IOException {
         history.run(key, client, new Write(value), () -> {
             KvResult result = volume.kv(client)
                     .put(key, ByteString.copyFromUtf8(value), KvPutOptions.DEFAULT, VolumeClients.WRITE);
@@ -82,7 +82,7 @@ final class RegisterWorkload implements Workload {
         });
     }
 
-    private void swap(String key, int client, String expected, String value) throws IOException {
+    void swap(String key, int client, String expected, String value) throws IOException {
         history.run(key, client, new Swap(expected, value), () -> {
             Cas cas = volume.kv(client)
                     .compareAndSwap(
@@ -96,7 +96,7 @@ final class RegisterWorkload implements Workload {
         });
     }
 
-    private void delete(String key, int client) throws IOException {
+    void delete(String key, int client) throws IOException {
         history.run(
                 key,
                 client,

@@ -1,0 +1,73 @@
+package io.moorage.api.http;
+
+import io.moorage.api.errors.Problem;
+import io.moorage.client.CallOptions;
+import io.moorage.protocol.Hashes;
+import io.moorage.protocol.v1.RequestId;
+import jakarta.servlet.http.HttpServletRequest;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Reads the headers by which a request that a client sends again, to any API server, takes effect once. Both become a client session of the
+ * group. The sender's name is part of its id, so nobody can take the session of another user.
+ */
+@NullMarked
+record RepeatedRequests(HttpExchange exchange) {
+    private static final String KEY = "Idempotency-Key";
+    private static final Pattern VALID_KEY = Pattern.compile("[!-~]{1,255}");
+    private static final String SESSION = "X-Moorage-Session";
+    private static final Pattern VALID_SESSION = Pattern.compile("([!-~]{1,64}) ([1-9]\\d{0,17}) ([01])");
+
+    /** A key stands for one request: another path or body is another request. */
+    CallOptions byKeyOrSession(CallOptions options, byte[] body) {
+        String key = exchange.context().header(KEY);
+        if (key == null || exchange.context().header(SESSION) != null) {
+            return bySession(options);
+        }
+        if (!VALID_KEY.matcher(key).matches()) {
+            throw Problem.invalid(KEY + " must have 1 to 255 visible ASCII characters");
+        }
+        HttpServletRequest request = exchange.context().req();
+        String query = Objects.requireNonNullElse(request.getQueryString(), "");
+        return options.withIdempotencyKey(
+                Optional.of(id(String.join("\n", key, request.getMethod(), request.getRequestURI(), query, ""), body)));
+    }
+
+    /** A session has one request at a time, so each number acknowledges all lower ones. */
+    CallOptions bySession(CallOptions options) {
+        String header = exchange.context().header(SESSION);
+        if (header == null) {
+            return options;
+        }
+        Matcher parts = VALID_SESSION.matcher(header);
+        if (!parts.matches()) {
+            throw Problem.invalid(SESSION + " '" + header
+                    + "' must be an id of up to 64 characters, the number of the request from 1,"
+                    + " and 1 if an earlier attempt may have taken effect or else 0, with blanks between them");
+        }
+        UUID session = id(parts.group(1), new byte[0]);
+        long sequence = Long.parseLong(parts.group(2));
+        return options.withRequest(RequestId.newBuilder()
+                .setClientHigh(session.getMostSignificantBits())
+                .setClientLow(session.getLeastSignificantBits())
+                .setSequence(sequence)
+                .setAcknowledgedBelow(sequence)
+                .setAttempt(Integer.parseInt(parts.group(3)))
+                .build());
+    }
+
+    private UUID id(String text, byte[] body) {
+        MessageDigest digest = Hashes.newSha256();
+        digest.update((exchange.authorizer().principal().name() + "\n" + text).getBytes(StandardCharsets.UTF_8));
+        ByteBuffer id = ByteBuffer.wrap(digest.digest(body));
+        return new UUID(id.getLong(), id.getLong());
+    }
+}

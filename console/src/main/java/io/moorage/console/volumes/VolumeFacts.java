@@ -1,0 +1,34 @@
+package io.moorage.console.volumes;
+
+import io.moorage.console.web.Href;
+import io.moorage.console.web.Visit;
+import io.moorage.console.web.Words;
+import io.moorage.sdk.model.VolumeInfo;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/** Fetches volumes, and puts what pages say about them into words. */
+@NullMarked
+public final class VolumeFacts {
+    private VolumeFacts() {}
+
+    public static VolumeInfo get(Visit visit, String name) throws IOException {
+        return visit.api().get(Href.volume(name), VolumeInfo.class);
+    }
+
+    public static List<VolumeInfo> all(Visit visit) throws IOException {
+        return visit.api().items("/storage/volumes", VolumeInfo.class);
+    }
+
+    /** Says what can bring back a file that is deleted now. */
+    public static String afterDeletion(VolumeInfo volume) {
+        if (volume.historyWindowSeconds() > 0) {
+            return "The history window keeps it for " + Words.span(volume.historyWindowSeconds())
+                    + ", so you can restore it on the page Time.";
+        }
+        return volume.versioning().equals("enabled")
+                ? "Its versions are kept."
+                : "This volume has no history window: only a snapshot or a backup can bring it back.";
+    }
+}

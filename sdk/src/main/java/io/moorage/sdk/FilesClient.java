@@ -1,0 +1,298 @@
+package io.moorage.sdk;
+
+import io.moorage.sdk.http.ApiClient;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.model.FileBatch;
+import io.moorage.sdk.model.FileInfo;
+import io.moorage.sdk.model.FileListing;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files of one volume. A key that ends with "/" is a directory. Each write is atomic, and takes effect once however often it is retried.
+ * A failure of a local file or stream is an {@link UncheckedIOException}. Thread-safe.
+ */
+@NullMarked
+public final class FilesClient {
+    /** A stream is uploaded in parts of this size. */
+    private static final int PART_BYTES = 8 << 20;
+
+    /** The server answers when it has deleted everything. */
+    private static final Duration TREE_SILENCE = Duration.ofMinutes(30);
+
+    /**
+     * Asks for one page of keys.
+     *
+     * @param recursive false to get each subdirectory as one common prefix
+     * @param withContents whether small files come with their contents; needs {@code recursive}
+     * @param limit 1 to 1000
+     */
+    public record Query(String prefix, boolean recursive, boolean withContents, String startAfter, int limit) {}
+
+    private final ApiClient http;
+    private final VolumeView view;
+
+    FilesClient(ApiClient http, VolumeView view) {
+        this.http = http;
+        this.view = view;
+    }
+
+    /** Returns the files as a snapshot has them. They can be read, and copied to the present. */
+    public FilesClient inSnapshot(String name) {
+        return new FilesClient(http, view.in("snapshot", name));
+    }
+
+    /** Returns the files as of a moment in the volume's history window. */
+    public FilesClient at(Instant moment) {
+        return new FilesClient(http, view.in("at", moment));
+    }
+
+    /** Returns a client whose reads are strong, quorum or eventual, instead of the volume's default. */
+    public FilesClient withConsistency(String level) {
+        return new FilesClient(http, view.reading(level));
+    }
+
+    private ApiRequest request(String method, String key) {
+        return view.request(method, "/files/" + ApiRequest.encodeKey(key));
+    }
+
+    private ApiRequest write(String method, String key) {
+        return request(method, key).onceIn(view.volume());
+    }
+
+    public FileInfo put(String key, byte[] content) {
+        return put(key, RequestBody.of(content), WriteOptions.NONE);
+    }
+
+    /** Streams a file of any size. A retry starts at its first byte. */
+    public FileInfo put(String key, Path file) {
+        return put(key, RequestBody.of(file), WriteOptions.NONE);
+    }
+
+    /**
+     * Creates or replaces a file.
+     *
+     * @throws ApiException.ConditionFailed if the options have a condition that does not hold
+     */
+    public FileInfo put(String key, RequestBody content, WriteOptions options) {
+        return http.send(options.applyTo(write("PUT", key)).body(content), FileInfo.class);
+    }
+
+    /**
+     * Stores a stream of any length in parts of 8 MiB, each of which is retried by itself. The parts are appended to the file
+     * KEY.upload-RANDOM, which gets its name at the end. If the program ends before that, this file stays. Does not close the stream.
+     */
+    public FileInfo putInParts(String key, InputStream content, WriteOptions options) {
+        byte[] part = nextPart(content);
+        if (part.length < PART_BYTES) {
+            return put(key, RequestBody.of(part), options);
+        }
+        if (options.headers().containsKey("Repr-Digest")) {
+            throw ApiException.invalid("an upload in parts cannot have a SHA-256; leave it out, or use put");
+        }
+        String partial = key + ".upload-" + UUID.randomUUID();
+        try {
+            FileInfo stored = put(partial, RequestBody.of(part), new WriteOptions(options.headers(), 0L));
+            for (part = nextPart(content); part.length > 0; part = nextPart(content)) {
+                stored = append(partial, RequestBody.of(part), WriteOptions.ifVersion(stored.version()));
+            }
+            http.run(WriteOptions.ifVersion(stored.version())
+                    .applyTo(transfer("move", partial, key, options.version())));
+        } catch (RuntimeException e) {
+            try {
+                new FilesClient(http.retryingFor(Duration.ZERO), view).delete(partial);
+            } catch (ApiException alsoFailed) {
+                e.addSuppressed(alsoFailed);
+            }
+            throw e;
+        }
+        return find(key)
+                .orElseThrow(
+                        () -> ApiException.failed("'" + key + "' was stored, and another client has deleted it", null));
+    }
+
+    private static byte[] nextPart(InputStream content) {
+        try {
+            return content.readNBytes(PART_BYTES);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Appends to a file, and creates it if it is missing. Of the options it takes the condition and the content type. */
+    public FileInfo append(String key, RequestBody content, WriteOptions options) {
+        if (!Set.of("Content-Type").containsAll(options.headers().keySet())) {
+            throw ApiException.invalid("an append cannot set "
+                    + options.headers().keySet() + "; give only a condition and a content type");
+        }
+        return http.send(
+                options.applyTo(write("POST", key).query("op", "append")).body(content), FileInfo.class);
+    }
+
+    /** Stores many small files with one request. Each has a result of its own. */
+    public List<FileBatch.Result> putAll(List<FileBatch.Item> files) {
+        return http.send(view.request("POST", "/batch").json(new FileBatch(files)), FileBatch.Results.class)
+                .results();
+    }
+
+    /** Reads a whole file into memory. */
+    public byte[] read(String key) {
+        try (FileStream in = open(key)) {
+            return in.readAllBytes();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Streams a file to a path, which it replaces when all bytes have arrived. */
+    public void get(String key, Path target) {
+        Path partial = target.toAbsolutePath().resolveSibling(".moorage-" + UUID.randomUUID());
+        try (FileStream in = open(key)) {
+            try {
+                Files.copy(in, partial);
+                Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
+            } finally {
+                Files.deleteIfExists(partial);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * Opens a file.
+     *
+     * @throws ApiException.NotFound if there is none
+     */
+    public FileStream open(String key) {
+        return open(key, 0, Long.MAX_VALUE);
+    }
+
+    /** Opens a range of a file. The stream is shorter if the file ends before the range does. */
+    public FileStream open(String key, long offset, long length) {
+        return open(key, offset, length, null);
+    }
+
+    /**
+     * Opens a range of the file if it has this version.
+     *
+     * @throws ApiException.ConditionFailed if it has another one
+     */
+    public FileStream open(String key, long offset, long length, @Nullable Long version) {
+        if (key.isEmpty() || key.endsWith("/")) {
+            throw ApiException.invalid("'" + key + "' names a directory; list it, or name a file");
+        }
+        if (offset < 0 || length < 0) {
+            throw ApiException.invalid(
+                    "the range of " + length + " bytes at " + offset + " is negative; give 0 or more for both");
+        }
+        return new FileStream(http, request("GET", key), offset, length, version);
+    }
+
+    /** Describes the file, or the directory that was created, with exactly this key. Needs the right to list it. */
+    public Optional<FileInfo> find(String key) {
+        return page(new Query(key, true, false, "", 1)).items().stream()
+                .filter(first -> first.key().equals(key))
+                .findFirst();
+    }
+
+    /** Lists everything whose key begins with a prefix, in byte order. */
+    public Stream<FileInfo> listAll(String prefix) {
+        return list(prefix, true);
+    }
+
+    /** Lists the files and subdirectories of a directory, in the order of their keys. A directory that was created lists itself first. */
+    public Stream<FileInfo> list(String directory) {
+        return list(directory.isEmpty() || directory.endsWith("/") ? directory : directory + "/", false);
+    }
+
+    private Stream<FileInfo> list(String prefix, boolean recursive) {
+        return Pages.stream(after -> {
+            FileListing page = page(new Query(prefix, recursive, false, after, 1000));
+            List<FileInfo> items = new ArrayList<>(page.items());
+            if (!page.commonPrefixes().isEmpty()) {
+                page.commonPrefixes().forEach(key -> items.add(FileInfo.ofImpliedDirectory(key)));
+                items.sort(Comparator.comparing(FileInfo::key));
+            }
+            return new Pages.Page<>(items, page.truncated() ? page.next() : "");
+        });
+    }
+
+    public FileListing page(Query query) {
+        return http.send(
+                request("GET", "")
+                        .query("prefix", query.prefix())
+                        .query("recursive", query.recursive())
+                        .query("contents", query.withContents() ? true : null)
+                        .query("startAfter", query.startAfter())
+                        .query("limit", query.limit()),
+                FileListing.class);
+    }
+
+    /** Deletes a file or an empty directory. Returns whether it existed. */
+    public boolean delete(String key) {
+        return delete(key, WriteOptions.NONE);
+    }
+
+    /** Deletes a file if the condition of the options holds. */
+    public boolean delete(String key, WriteOptions condition) {
+        try {
+            http.run(condition.applyTo(write("DELETE", key)));
+            return true;
+        } catch (ApiException.NotFound e) {
+            if (e.code().equals("not-found")) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    /** Deletes a directory with everything in it, in steps. Its key ends with "/", or is "" for the whole volume. Counts the entries. */
+    public long deleteTree(String directory) {
+        if (!directory.isEmpty() && !directory.endsWith("/")) {
+            throw ApiException.invalid("'" + directory + "' does not name a directory; add '/' to it");
+        }
+        ApiRequest request =
+                request("DELETE", directory).query("recursive", true).maxSilence(TREE_SILENCE);
+        return http.delete(request, FileListing.Deleted.class)
+                .map(FileListing.Deleted::deleted)
+                .orElse(0L);
+    }
+
+    /** Renames a file, or a directory if both keys end with "/", atomically. Counts the entries. */
+    public long move(String from, String to, boolean overwrites) {
+        return http.send(transfer("move", from, to, overwrites ? null : 0L), FileListing.Transferred.class)
+                .entries();
+    }
+
+    /** Copies as {@link #move} renames, without moving bytes. The source may be in an earlier state. */
+    public long copy(String from, String to, boolean overwrites) {
+        return http.send(transfer("copy", from, to, overwrites ? null : 0L), FileListing.Transferred.class)
+                .entries();
+    }
+
+    private ApiRequest transfer(String operation, String from, String to, @Nullable Long targetVersion) {
+        return write("POST", from)
+                .query("op", operation)
+                .query("to", to)
+                .query("overwrite", targetVersion == null)
+                .query("toVersion", targetVersion == null || targetVersion == 0 ? null : targetVersion);
+    }
+}

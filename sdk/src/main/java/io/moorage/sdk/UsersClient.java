@@ -1,0 +1,59 @@
+package io.moorage.sdk;
+
+import io.moorage.sdk.http.ApiClient;
+import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.model.UserInfo;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/** Users and their rights. All but {@link #whoami} need the cluster role Admin, and changes need {@code spec.api.manageUsers}. Thread-safe. */
+@NullMarked
+public final class UsersClient {
+    private static final String PATH = "/storage/users";
+
+    private final ApiClient http;
+
+    UsersClient(ApiClient http) {
+        this.http = http;
+    }
+
+    private static ApiRequest request(String method, String name, String rest) {
+        return ApiRequest.of(method, PATH + "/" + VolumeView.segment("user", name) + rest);
+    }
+
+    public UserInfo.Sender whoami() {
+        return http.send(ApiRequest.of("GET", "/storage/whoami"), UserInfo.Sender.class);
+    }
+
+    public List<UserInfo> list() {
+        return http.items(ApiRequest.of("GET", PATH), UserInfo.class);
+    }
+
+    /** Creates a user. Only this answer has the secret of its key. */
+    public UserInfo create(UserInfo.Request user) {
+        return http.send(ApiRequest.of("POST", PATH).json(user), UserInfo.class);
+    }
+
+    public UserInfo update(String name, UserInfo.Changes changes) {
+        return http.send(request("PATCH", name, "").json(changes), UserInfo.class);
+    }
+
+    /** Gives a user a new key. The former one works for {@code spec.rotationGrace}, unless it is revoked. */
+    public UserInfo rotateKey(String name, boolean revokes) {
+        return http.send(request("POST", name, "/key").query("revoke", revokes).notIdempotent(), UserInfo.class);
+    }
+
+    public void delete(String name) {
+        http.delete(request("DELETE", name, ""), Void.class);
+    }
+
+    /** Tells whether a user may read, write or admin a key, a directory, or with "" the whole volume. */
+    public UserInfo.Verdict may(String name, String action, String volume, String key) {
+        return http.send(
+                request("GET", name, "/access")
+                        .query("action", action)
+                        .query("volume", volume)
+                        .query("key", key),
+                UserInfo.Verdict.class);
+    }
+}

@@ -1,0 +1,322 @@
+package io.moorage.sdk.http;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.impl.DefaultConnectionReuseStrategy;
+import org.apache.hc.core5.http.impl.io.DefaultBHttpClientConnection;
+import org.apache.hc.core5.http.io.SessionInputBuffer;
+import org.apache.hc.core5.http.io.entity.EntityTemplate;
+import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
+import org.apache.hc.core5.http.message.MessageSupport;
+import org.apache.hc.core5.http.protocol.HttpCoreContext;
+import org.apache.hc.core5.util.Timeout;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** One HTTP/1.1 connection to an API server. One thread at a time uses it, and blocks; its {@link ConnectionPool} closes it if it is stuck. */
+@NullMarked
+public final class ApiConnection {
+    private static final long CONNECT_TIMEOUT_MS = 5000;
+
+    /** A proxy that knows no "100 Continue" gets the body after this time (RFC 9110, §10.1.1). */
+    private static final Timeout CONTINUE_TIMEOUT = Timeout.ofSeconds(10);
+
+    /** Small requests leave in one packet; large reads and writes bypass the buffers. */
+    private static final Http1Config HTTP = Http1Config.custom()
+            .setBufferSize(16 * 1024)
+            .setChunkSizeHint(16 * 1024)
+            .setMaxLineLength(64 * 1024)
+            .setMaxHeaderCount(4096)
+            .build();
+
+    /** The most that the JDK passes to one system call on a socket. */
+    private static final int TRANSFER_BYTES = 128 * 1024;
+
+    /** The bytes of a request. */
+    @FunctionalInterface
+    public interface Content {
+        /** Adds the next bytes to an empty buffer that has an array; none at the end. It may block, which does not count as silence. */
+        void fill(ByteBuffer buffer);
+    }
+
+    private final DefaultBHttpClientConnection http = new DefaultBHttpClientConnection(HTTP) {
+        @Override
+        protected InputStream createContentInputStream(long length, SessionInputBuffer buffer, InputStream stream) {
+            SocketChannel plain = socket.getChannel();
+            return length > 0 && plain != null
+                    ? new PlainBody(length, buffer, stream, plain)
+                    : super.createContentInputStream(length, buffer, stream);
+        }
+    };
+
+    /** Has a channel if it is connected without TLS. */
+    private volatile Socket socket = new Socket(Proxy.NO_PROXY);
+
+    private final Endpoint endpoint;
+    private final URI server;
+    private String pathPrefix;
+    private byte[] transfer = new byte[0];
+    private InputStream body = InputStream.nullInputStream();
+    private boolean isReusable;
+    private volatile boolean isOpen;
+    private volatile LongPredicate givesUp = silentMs -> false;
+    private volatile boolean isWaiting;
+    private volatile long lastActivity = System.nanoTime();
+    private volatile boolean wasStuck;
+
+    ApiConnection(Endpoint endpoint) {
+        this.endpoint = endpoint;
+        this.server = URI.create(endpoint.url());
+        this.pathPrefix = server.getRawPath();
+    }
+
+    Endpoint endpoint() {
+        return endpoint;
+    }
+
+    void begin(LongPredicate limit) {
+        givesUp = limit;
+        isReusable = false;
+        setWaiting(true);
+    }
+
+    private void setWaiting(boolean forNetwork) {
+        lastActivity = System.nanoTime();
+        isWaiting = forNetwork;
+    }
+
+    /** Whether the connection was set up. If it was not, no request has left. */
+    public boolean isOpen() {
+        return isOpen;
+    }
+
+    /** Whether the pool has closed the connection, because its user gave up. */
+    public boolean wasStuck() {
+        return wasStuck;
+    }
+
+    /** The context is null for plain HTTP. */
+    void connect(@Nullable SSLContext tls, Proxy proxy) throws IOException {
+        int port = server.getPort() >= 0 ? server.getPort() : tls == null ? 80 : 443;
+        String host = server.getHost().replaceAll("[\\[\\]]", "");
+        InetSocketAddress address = proxy.type() == Proxy.Type.DIRECT
+                ? new InetSocketAddress(host, port)
+                : InetSocketAddress.createUnresolved(host, port);
+        if (tls == null && proxy.type() != Proxy.Type.SOCKS) {
+            socket = SocketChannel.open().socket();
+            if (proxy.address() instanceof InetSocketAddress via) {
+                address = new InetSocketAddress(via.getHostString(), via.getPort());
+                pathPrefix = endpoint.url();
+            }
+        } else {
+            socket = new Socket(proxy);
+        }
+        setWaiting(true);
+        socket.setTcpNoDelay(true);
+        socket.connect(address, (int) CONNECT_TIMEOUT_MS);
+        if (tls == null) {
+            http.bind(socket);
+        } else {
+            SSLSocket encrypted = (SSLSocket) tls.getSocketFactory().createSocket(socket, host, port, true);
+            SSLParameters parameters = encrypted.getSSLParameters();
+            parameters.setEndpointIdentificationAlgorithm("HTTPS");
+            encrypted.setSSLParameters(parameters);
+            encrypted.setSoTimeout((int) CONNECT_TIMEOUT_MS);
+            encrypted.startHandshake();
+            encrypted.setSoTimeout(0);
+            http.bind(encrypted);
+        }
+        setWaiting(true);
+        isOpen = true;
+    }
+
+    /**
+     * Sends a request, and returns the head of its response. The caller reads the {@link #body}.
+     *
+     * @param length of the content; -1 if it is not known
+     */
+    public ClassicHttpResponse send(
+            String method, String path, Map<String, String> headers, long length, Content content) throws IOException {
+        ClassicHttpRequest request = new BasicClassicHttpRequest(method, null, null, pathPrefix + path);
+        request.addHeader("Host", server.getRawAuthority());
+        if (!endpoint.authorization().isEmpty()) {
+            request.addHeader("Authorization", endpoint.authorization());
+        }
+        headers.forEach(request::addHeader);
+        if (length < 0) {
+            request.addHeader("Transfer-Encoding", "chunked");
+        } else if (length > 0 || !method.equals("GET")) {
+            request.addHeader("Content-Length", length);
+        }
+        request.setEntity(new EntityTemplate(length, null, null, out -> write(content, out)));
+        try {
+            return exchange(request, length != 0);
+        } catch (HttpException e) {
+            throw new IOException(e);
+        }
+    }
+
+    private ClassicHttpResponse exchange(ClassicHttpRequest request, boolean hasBody)
+            throws IOException, HttpException {
+        try {
+            http.sendRequestHeader(request);
+            if (request.containsHeader("Expect")) {
+                http.flush();
+                if (http.isDataAvailable(CONTINUE_TIMEOUT)) {
+                    ClassicHttpResponse early = http.receiveResponseHeader();
+                    if (early.getCode() >= 200) {
+                        return accept(request, early, false);
+                    }
+                }
+            }
+            if (hasBody) {
+                http.sendRequestEntity(request);
+            }
+            http.flush();
+        } catch (IOException e) {
+            // A server that refuses a request need not read its body, and its response tells why.
+            return accept(request, finalHead(), false);
+        }
+        return accept(request, finalHead(), true);
+    }
+
+    private ClassicHttpResponse finalHead() throws IOException, HttpException {
+        ClassicHttpResponse response = http.receiveResponseHeader();
+        while (response.getCode() < 200) {
+            response = http.receiveResponseHeader();
+        }
+        return response;
+    }
+
+    private ClassicHttpResponse accept(ClassicHttpRequest request, ClassicHttpResponse response, boolean isSentWhole)
+            throws IOException, HttpException {
+        body = InputStream.nullInputStream();
+        if (MessageSupport.canResponseHaveBody(request.getMethod(), response)) {
+            http.receiveResponseEntity(response);
+            body = response.getEntity() == null ? body : response.getEntity().getContent();
+        }
+        isReusable = isSentWhole
+                && DefaultConnectionReuseStrategy.INSTANCE.keepAlive(request, response, HttpCoreContext.create());
+        setWaiting(false);
+        return response;
+    }
+
+    /** HttpCore ends a chunked body properly when its writer fails, so the socket is closed first: a part must not pass for the whole. */
+    private void write(Content content, OutputStream out) throws IOException {
+        ByteBuffer buffer = ByteBuffer.wrap(transfer());
+        while (true) {
+            setWaiting(false);
+            try {
+                content.fill(buffer.clear());
+            } catch (RuntimeException | Error e) {
+                close();
+                throw e;
+            }
+            setWaiting(true);
+            if (buffer.position() == 0) {
+                return;
+            }
+            out.write(transfer, 0, buffer.position());
+        }
+    }
+
+    /** Returns the body of the last response. It fails if the connection ends too early. Closing it reads the rest. */
+    public InputStream body() {
+        return new InputStream() {
+            @Override
+            public int read() throws IOException {
+                byte[] one = new byte[1];
+                return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+            }
+
+            @Override
+            public int read(byte[] target, int offset, int length) throws IOException {
+                setWaiting(true);
+                int count = body.read(target, offset, length);
+                setWaiting(false);
+                return count;
+            }
+
+            @Override
+            public void close() throws IOException {
+                setWaiting(true);
+                body.close();
+                setWaiting(false);
+            }
+        };
+    }
+
+    /** Moves the next bytes of the body to a buffer, which must have room. Without TLS they are not copied. */
+    public void receiveInto(ByteBuffer target) throws IOException {
+        setWaiting(true);
+        if (body instanceof PlainBody plain && plain.isAtSocket()) {
+            plain.readInto(target);
+        } else {
+            int count = body.read(transfer(), 0, Math.min(TRANSFER_BYTES, target.remaining()));
+            if (count < 0) {
+                throw new EOFException();
+            }
+            target.put(transfer, 0, count);
+        }
+        setWaiting(false);
+    }
+
+    private byte[] transfer() {
+        if (transfer.length == 0) {
+            transfer = new byte[TRANSFER_BYTES];
+        }
+        return transfer;
+    }
+
+    boolean isReusable() {
+        return isReusable && !wasStuck;
+    }
+
+    /** Whether the server has closed this idle connection. Takes a millisecond. */
+    boolean isStale() {
+        try {
+            return http.isStale();
+        } catch (IOException e) {
+            return true;
+        }
+    }
+
+    long silentMs() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastActivity);
+    }
+
+    /** Closing is the only way to end a blocked write to a socket. */
+    void closeIfStuck() {
+        if (givesUp.test(isWaiting ? silentMs() : 0)) {
+            wasStuck = true;
+            close();
+        }
+    }
+
+    void close() {
+        isReusable = false;
+        try {
+            socket.close();
+        } catch (IOException e) {
+            // Nothing is left to do with it.
+        }
+    }
+}

@@ -1,0 +1,227 @@
+package io.moorage.sdk.http;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.moorage.sdk.model.ProblemDocument;
+import io.moorage.sdk.model.Wire;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** A call has failed. The nested subclasses tell how; this class itself stands for a bug, or for an answer that makes no sense. */
+@NullMarked
+public class ApiException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+    private static final int MAX_DETAIL_LENGTH = 2000;
+
+    private final transient ProblemDocument problem;
+
+    private ApiException(ProblemDocument problem, @Nullable Throwable cause) {
+        super(problem.detail(), cause);
+        this.problem = problem;
+    }
+
+    /** The request is wrong, or too large. */
+    public static final class Invalid extends ApiException {
+        private static final long serialVersionUID = 1L;
+
+        private Invalid(ProblemDocument problem, @Nullable Throwable cause) {
+            super(problem, cause);
+        }
+    }
+
+    /** The credentials are wrong (status 401), or lack a right (status 403). */
+    public static final class Denied extends ApiException {
+        private static final long serialVersionUID = 1L;
+
+        private Denied(ProblemDocument problem, @Nullable Throwable cause) {
+            super(problem, cause);
+        }
+    }
+
+    /** The volume, file, key or other thing does not exist. */
+    public static final class NotFound extends ApiException {
+        private static final long serialVersionUID = 1L;
+
+        private NotFound(ProblemDocument problem, @Nullable Throwable cause) {
+            super(problem, cause);
+        }
+    }
+
+    /** The present state forbids the request: the name is taken, the directory is not empty, or the file is locked. */
+    public static final class Conflict extends ApiException {
+        private static final long serialVersionUID = 1L;
+
+        private Conflict(ProblemDocument problem, @Nullable Throwable cause) {
+            super(problem, cause);
+        }
+    }
+
+    /** The condition of a write or a read does not hold. */
+    public static final class ConditionFailed extends ApiException {
+        private static final long serialVersionUID = 1L;
+
+        private ConditionFailed(ProblemDocument problem, @Nullable Throwable cause) {
+            super(problem, cause);
+        }
+
+        /** Returns the version that the entry has; 0 if it does not exist. */
+        public OptionalLong currentVersion() {
+            return number(problem().currentVersion());
+        }
+    }
+
+    /** The earlier state or the changes are no longer retained. */
+    public static final class Compacted extends ApiException {
+        private static final long serialVersionUID = 1L;
+
+        private Compacted(ProblemDocument problem, @Nullable Throwable cause) {
+            super(problem, cause);
+        }
+
+        /** Returns the version up to which changes are gone. */
+        public OptionalLong horizon() {
+            return number(problem().horizon());
+        }
+    }
+
+    /** A quota is exceeded, or the disks are full. */
+    public static final class NoSpace extends ApiException {
+        private static final long serialVersionUID = 1L;
+
+        private NoSpace(ProblemDocument problem, @Nullable Throwable cause) {
+            super(problem, cause);
+        }
+    }
+
+    /** The cluster has not answered, or a rate limit has applied, for the whole retry time. See {@link #mayHaveTakenEffect}. */
+    public static final class Unavailable extends ApiException {
+        private static final long serialVersionUID = 1L;
+
+        private Unavailable(ProblemDocument problem, @Nullable Throwable cause) {
+            super(problem, cause);
+        }
+    }
+
+    /** Describes a request that this client refuses to send. */
+    public static ApiException invalid(String message) {
+        return new Invalid(local("invalid-argument", message), null);
+    }
+
+    /** Describes a call that got no answer. */
+    public static ApiException unavailable(String message, @Nullable Throwable cause) {
+        return new Unavailable(local("unavailable", message), cause);
+    }
+
+    /** Describes a failure of this client that has no subclass. */
+    public static ApiException failed(String message, @Nullable Throwable cause) {
+        return new ApiException(local("failed", message), cause);
+    }
+
+    private static ProblemDocument local(String code, String message) {
+        return new ProblemDocument(code, "", 0, message, "", "", null, null, null);
+    }
+
+    /** Reads a response with an error status. Its body may also be the page of a proxy, or a Status of Kubernetes. */
+    public static ApiException of(int status, byte[] body, String requestId) {
+        ProblemDocument sent = local("", "");
+        try {
+            JsonNode json = Wire.JSON.readTree(body);
+            if (json.has("type")) {
+                sent = Wire.JSON.treeToValue(json, ProblemDocument.class);
+            } else {
+                sent = local("", json.path("message").asText(json.path("reason").asText("")));
+            }
+        } catch (IOException e) {
+            // The status has to suffice.
+        }
+        String detail = sent.detail().isEmpty() ? "the server answered with HTTP status " + status : sent.detail();
+        return of(
+                new ProblemDocument(
+                        sent.type().isEmpty() ? "http-" + status : sent.type(),
+                        sent.title(),
+                        status,
+                        detail.length() > MAX_DETAIL_LENGTH ? detail.substring(0, MAX_DETAIL_LENGTH) + "…" : detail,
+                        sent.instance(),
+                        sent.requestId().isEmpty() ? requestId : sent.requestId(),
+                        sent.currentVersion(),
+                        sent.horizon(),
+                        sent.mayHaveTakenEffect()),
+                null);
+    }
+
+    private static ApiException of(ProblemDocument problem, @Nullable Throwable cause) {
+        return switch (problem.status()) {
+            case 0 ->
+                switch (problem.type()) {
+                    case "unavailable" -> new Unavailable(problem, cause);
+                    case "invalid-argument" -> new Invalid(problem, cause);
+                    default -> new ApiException(problem, cause);
+                };
+            case 400, 405, 411, 413, 415, 416, 431 -> new Invalid(problem, cause);
+            case 401, 403 -> new Denied(problem, cause);
+            case 404 -> new NotFound(problem, cause);
+            case 409, 423 -> new Conflict(problem, cause);
+            case 410 -> new Compacted(problem, cause);
+            case 412 -> new ConditionFailed(problem, cause);
+            case 408, 429, 502, 503, 504 -> new Unavailable(problem, cause);
+            case 507 -> new NoSpace(problem, cause);
+            default -> new ApiException(problem, cause);
+        };
+    }
+
+    /** Returns the same failure with another message. */
+    public final ApiException withMessage(String message) {
+        return with(message, mayHaveTakenEffect());
+    }
+
+    final ApiException with(String message, boolean mayHaveTakenEffect) {
+        return of(
+                new ProblemDocument(
+                        problem.type(),
+                        problem.title(),
+                        problem.status(),
+                        message,
+                        problem.instance(),
+                        problem.requestId(),
+                        problem.currentVersion(),
+                        problem.horizon(),
+                        mayHaveTakenEffect),
+                getCause());
+    }
+
+    @Override
+    public final String getMessage() {
+        return Objects.requireNonNull(super.getMessage());
+    }
+
+    /** Returns the HTTP status; 0 if no server has sent this error. */
+    public final int status() {
+        return problem.status();
+    }
+
+    /** Returns the kind of the error, such as volume-not-found or quota-exceeded. */
+    public final String code() {
+        return problem.type().substring(problem.type().lastIndexOf('/') + 1);
+    }
+
+    /** Returns the id of the request in the server's log; "" if it is not known. */
+    public final String requestId() {
+        return problem.requestId();
+    }
+
+    /** Whether a write may have been carried out, or may still be, although the call has failed. */
+    public final boolean mayHaveTakenEffect() {
+        return Boolean.TRUE.equals(problem.mayHaveTakenEffect());
+    }
+
+    final ProblemDocument problem() {
+        return problem;
+    }
+
+    private static OptionalLong number(@Nullable Long value) {
+        return Optional.ofNullable(value).map(OptionalLong::of).orElse(OptionalLong.empty());
+    }
+}

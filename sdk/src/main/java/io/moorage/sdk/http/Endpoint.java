@@ -1,0 +1,90 @@
+package io.moorage.sdk.http;
+
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * A server, and how clients of it authenticate.
+ *
+ * @param url without a slash at the end
+ * @param certificateAuthority the only trusted CAs, in PEM; empty for those of the JDK
+ * @param authorization value of the Authorization header; empty for none
+ * @param remedy what the user can do if the server refuses the credentials, for the error message
+ */
+@NullMarked
+public record Endpoint(String url, String certificateAuthority, String authorization, String remedy) {
+    /** Provides the endpoint for each attempt, because credentials may rotate. Thread-safe. */
+    @FunctionalInterface
+    public interface Source {
+        Endpoint current();
+
+        /** Called after a server has refused the current credentials. A source that caches them reads them again. */
+        default Endpoint renewed() {
+            return current();
+        }
+    }
+
+    /**
+     * Parses the URL of a server. It may omit "http://".
+     *
+     * @throws ApiException.Invalid if it is not the URL of an HTTP server
+     */
+    public static Endpoint of(String url) {
+        String full = url.contains("://") ? url : "http://" + url;
+        if (!isHttpUrl(full)) {
+            throw ApiException.invalid("'" + full + "' is not the URL of an API server; write http://HOST:PORT");
+        }
+        return new Endpoint(full.replaceFirst("/+$", ""), "", "", "check the credentials");
+    }
+
+    private static boolean isHttpUrl(String url) {
+        try {
+            URI uri = URI.create(url);
+            return uri.getHost() != null
+                    && uri.getPort() <= 0xffff
+                    && ("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()));
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+
+    public Endpoint trusting(String pem) {
+        return new Endpoint(url, pem, authorization, remedy);
+    }
+
+    public Endpoint withKey(String id, String secret) {
+        byte[] pair = (id + ":" + secret).getBytes(StandardCharsets.UTF_8);
+        return new Endpoint(
+                url, certificateAuthority, "Basic " + Base64.getEncoder().encodeToString(pair), remedy);
+    }
+
+    public Endpoint withToken(String token) {
+        if (!token.matches("[!-~]+")) {
+            throw ApiException.invalid(
+                    "the token is empty, or has other than visible ASCII characters; give it without blanks");
+        }
+        return new Endpoint(url, certificateAuthority, "Bearer " + token, remedy);
+    }
+
+    public Endpoint withRemedy(String newRemedy) {
+        return new Endpoint(url, certificateAuthority, authorization, newRemedy);
+    }
+
+    /** Whether requests stay on this machine. Host names other than localhost are not looked up. */
+    public boolean isLoopback() {
+        String host = URI.create(url).getHost();
+        return host.equals("localhost") || host.equals("[::1]") || host.matches("127(\\.\\d{1,3}){3}");
+    }
+
+    public boolean isEncrypted() {
+        return url.startsWith("https:");
+    }
+
+    /** Without credentials. */
+    @Override
+    public String toString() {
+        return url;
+    }
+}

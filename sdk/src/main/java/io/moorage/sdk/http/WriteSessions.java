@@ -1,0 +1,47 @@
+package io.moorage.sdk.http;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Numbers the writes of a client, so that a group applies each once (client sessions of the Raft thesis, §6.3). Thread-safe.
+ *
+ * <p>A group remembers 4,096 sessions, and each Idempotency-Key alone would take one. So a session is reused, by one write at a time.
+ * If a group has forgotten a session, it answers a repeated write with outcome-unknown instead of applying it again.
+ */
+@NullMarked
+final class WriteSessions {
+    private static final int MAX_VOLUMES = 256;
+
+    /** The idle sessions by volume, least recently used first. */
+    private final Map<String, Deque<Session>> idle = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** For one thread, until it is given back. */
+    static final class Session {
+        private final String id = UUID.randomUUID().toString();
+        private long sequence;
+
+        /** A write keeps its number from the first attempt that may have taken effect. Before that, a refusal must not be replayed. */
+        ApiRequest number(ApiRequest request, boolean mayHaveTakenEffect) {
+            sequence += mayHaveTakenEffect ? 0 : 1;
+            return request.header("Idempotency-Key", id + "-" + sequence)
+                    .header("X-Moorage-Session", id + " " + sequence + " " + (mayHaveTakenEffect ? 1 : 0));
+        }
+    }
+
+    synchronized Session take(String volume) {
+        Deque<Session> sessions = idle.get(volume);
+        return sessions == null || sessions.isEmpty() ? new Session() : sessions.pop();
+    }
+
+    synchronized void giveBack(String volume, Session session) {
+        idle.computeIfAbsent(volume, name -> new ArrayDeque<>()).push(session);
+        if (idle.size() > MAX_VOLUMES) {
+            idle.remove(idle.keySet().iterator().next());
+        }
+    }
+}

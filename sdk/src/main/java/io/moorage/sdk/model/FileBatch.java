@@ -1,0 +1,59 @@
+package io.moorage.sdk.model;
+
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Up to 256 small files and directories that one request stores. A batch is not atomic. */
+@NullMarked
+public record FileBatch(@Omitted @Nullable List<Item> files) {
+    /**
+     * A file of a batch.
+     *
+     * @param key ends with "/" for a directory
+     * @param content at most 64 KiB, in base64
+     * @param sha256 of the content, in base64
+     */
+    public record Item(
+            @Omitted @Nullable String key,
+            @Omitted @Nullable String content,
+            @Omitted @Nullable String contentType,
+            @Omitted @Nullable String sha256,
+            @Omitted @Nullable Map<String, String> metadata,
+            @Omitted @Nullable PosixOwner posix) {}
+
+    /** The results, in the order of the files. */
+    public record Results(List<Result> results) {}
+
+    /** Status 200 and no other field, or the members of a {@link ProblemDocument}. */
+    public record Result(
+            String key,
+            int status,
+            @Omitted @Nullable String type,
+            @Omitted @Nullable String title,
+            @Omitted @Nullable String detail,
+            @Omitted @Nullable String instance,
+            @Omitted @Nullable String requestId,
+            @Omitted @AsText @Nullable Long currentVersion,
+            @Omitted @AsText @Nullable Long horizon,
+            @Omitted @Nullable Boolean mayHaveTakenEffect) {
+        public static Result stored(String key) {
+            return new Result(key, 200, null, null, null, null, null, null, null, null);
+        }
+
+        public static Result refused(String key, ProblemDocument why) {
+            return new Result(
+                    key,
+                    why.status(),
+                    why.type(),
+                    why.title(),
+                    why.detail(),
+                    why.instance(),
+                    why.requestId(),
+                    why.currentVersion(),
+                    why.horizon(),
+                    why.mayHaveTakenEffect());
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package io.moorage.sdk.model;
+
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A storage node.
+ *
+ * @param state Ready, Full, Stopping, Unknown or Unreachable
+ * @param maintenance none, cordoned, draining or drained
+ * @param error why the node does not answer
+ */
+@NullMarked
+public record NodeStatus(
+        String name,
+        String id,
+        String incarnation,
+        String address,
+        String raftAddress,
+        String version,
+        String state,
+        boolean cordoned,
+        String maintenance,
+        String zone,
+        long capacityBytes,
+        long freeBytes,
+        String diskId,
+        @Nullable Instant startedAt,
+        String error,
+        List<Replica> replicas) {
+    /** The node's replica of one group. */
+    public record Replica(
+            String group,
+            String role,
+            long term,
+            String leader,
+            String state,
+            String reason,
+            List<String> members,
+            long commitIndex,
+            long appliedIndex,
+            long snapshotIndex,
+            long lastLogIndex,
+            long lag,
+            long missingExtents,
+            long volumes,
+            long entries,
+            long storedBytes,
+            boolean system) {}
+
+    /** Sets the number of nodes; without a count, adds one. */
+    public record Scaling(@Omitted @Nullable Integer count) {}
+
+    /** Sets the maintenance to none, cordoned or drained. */
+    public record Changes(@Omitted @Nullable String maintenance) {}
+
+    public boolean answers() {
+        return !state.equals("Unreachable");
+    }
+
+    public long usedBytes() {
+        return capacityBytes - freeBytes;
+    }
+}

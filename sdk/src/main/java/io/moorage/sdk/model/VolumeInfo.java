@@ -1,0 +1,124 @@
+package io.moorage.sdk.model;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A volume with its settings, usage and replicas.
+ *
+ * @param group null until the volume has been created
+ * @param rateLimits null if the server is too old to have them
+ * @param erasureCoding auto, off, or k+m
+ * @param redundancy null if the server is too old to report it
+ * @param tree only if the volume is mountable
+ * @param historySince the oldest moment that can be read; null without a history window
+ * @param encryption only if the volume is encrypted
+ * @param publicAccess what opens the volume to everybody; empty if nothing does. Only in answers to GET
+ */
+@NullMarked
+public record VolumeInfo(
+        String name,
+        @AsText long id,
+        @Nullable String group,
+        int replicas,
+        String consistency,
+        String versioning,
+        Quota quota,
+        @Omitted @Nullable RequestRates rateLimits,
+        String compression,
+        boolean deduplication,
+        String erasureCoding,
+        @Omitted @Nullable Redundancy redundancy,
+        boolean mountable,
+        @Omitted @Nullable Tree tree,
+        Retention changes,
+        long historyWindowSeconds,
+        @Nullable Instant historySince,
+        Map<String, String> labels,
+        @Omitted @Nullable Encryption encryption,
+        @Nullable Instant createdAt,
+        @AsText long version,
+        Usage usage,
+        Status status,
+        @Omitted @Nullable String publicAccess) {
+    /** Limits of size. 0 means no limit. */
+    public record Quota(long bytes, long entries) {}
+
+    /**
+     * How safe the volume is now.
+     *
+     * @param code the erasure code in effect
+     * @param codedBytes the stored bytes that are shards
+     * @param savedBytes the disk space that copies would take in addition
+     * @param bytes what may be lost without losing a byte
+     * @param names what may be lost without stopping the volume
+     */
+    public record Redundancy(@Nullable String code, long codedBytes, long savedBytes, Losses bytes, Losses names) {}
+
+    /** So many disks, or so many whole zones. */
+    public record Losses(int disks, int zones) {
+        /** Returns a text such as "2 disks or 1 zone". */
+        public String text() {
+            return disks
+                    + (disks == 1 ? " disk" : " disks")
+                    + (zones == 0 ? "" : " or " + zones + (zones == 1 ? " zone" : " zones"));
+        }
+    }
+
+    /** Whether the keys are arranged for mounts yet, and how many did not fit. */
+    public record Tree(boolean ready, long misfits) {}
+
+    /** How much of the change feed is retained. */
+    public record Retention(long maxCount, long maxValueBytes) {}
+
+    /** The keys of the volume. There is no Secret if the wrapping key is in Vault. */
+    public record Encryption(
+            @Nullable String keySecret, int keyGeneration, boolean ready, String reason, String message) {}
+
+    /**
+     * What the volume holds.
+     *
+     * @param bytes the sizes of its files
+     * @param storedBytes what they take on each replica
+     * @param borrowedBytes what the source of a clone stores for it
+     * @param outdatedExtents extents that wait to be rewritten in another form
+     */
+    public record Usage(
+            long entries,
+            long bytes,
+            long storedBytes,
+            long coldBytes,
+            long borrowedBytes,
+            long extents,
+            long outdatedExtents,
+            long historyEntries) {
+        /** Returns what compression, deduplication and holes save. */
+        public long savedBytes() {
+            return Math.max(0, bytes - storedBytes - coldBytes - borrowedBytes);
+        }
+    }
+
+    /** The phase is Pending, Ready, Degraded, Unavailable, Deleting or Deleted. */
+    public record Status(String phase, String reason, List<Replica> replicas) {}
+
+    /** A replica of the volume's home group. The numbers are -1 if they are not known. */
+    public record Replica(String node, String nodeId, String role, long lag, long missingExtents, String state) {}
+
+    @JsonIgnore
+    public boolean isPending() {
+        return status.phase().equals("Pending");
+    }
+
+    @JsonIgnore
+    public boolean isPublic() {
+        return publicAccess != null && !publicAccess.isEmpty();
+    }
+
+    public boolean keepsVersions() {
+        return !versioning.equals("disabled");
+    }
+}
