@@ -33,6 +33,7 @@ set_version() { # VERSION
   perl -0pi -e "s{(<artifactId>moorage</artifactId>\s*<version>)[^<]*}{\${1}$1}" pom.xml ./*/pom.xml
   perl -pi -e "s{(?<![\d.])\Q$former\E(?![\d.])}{$1}" charts/moorage/Chart.yaml deploy/kustomize/base/operator.yaml
   perl -pi -e "s{^version = .*}{version = \"${1/-SNAPSHOT/.dev0}\"}" clients/python/pyproject.toml
+  perl -pi -e "s{<version>[^<]*}{<version>$1}" docs/how-to/use-the-java-client.md
 }
 set_version "$version"
 perl -pi -e "s{^## \[Unreleased\]\$}{\$&\n\n## [$version] - $(date -u +%F)}" CHANGELOG.md
@@ -45,6 +46,8 @@ out=$work/artifacts command=$work/moorage-$version
 mkdir -p "$out" "$command/cli/target/moorage"
 mv image/target/moorage-image.tar "$out/moorage-image-$version-amd64.tar"
 cp image/target/classes/META-INF/sbom/moorage.cdx.json "$out/moorage-$version.cdx.json"
+./mvnw --quiet -Prelease -DskipTests -pl sdk -am "$@" package
+cp "sdk/target/moorage-sdk-$version"{,-sources,-javadoc}.jar "$out"
 helm package charts/moorage --destination "$out" >/dev/null
 awk 'FNR == 1 { print "---" } { print }' charts/moorage/crds/*.yaml >"$out/moorage-definitions-$version.yaml"
 cp moorage LICENSE "$command"
@@ -65,6 +68,5 @@ cat <<TEXT
 
 Moorage $version is tagged as v$version, and its artifacts are in target/release/$version. To publish it:
   git push --follow-tags
-  git switch --detach v$version && ./mvnw -Pimage -DskipTests clean package && git switch -
-  helm push target/release/$version/moorage-$version.tgz oci://REGISTRY/charts
+  deploy/publish.sh $version REGISTRY/PATH MAVEN-REPOSITORY-URL
 TEXT
