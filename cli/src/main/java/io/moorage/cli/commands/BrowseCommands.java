@@ -1,6 +1,8 @@
 package io.moorage.cli.commands;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
@@ -31,6 +33,15 @@ public final class BrowseCommands {
     }
 
     private BrowseCommands() {}
+
+    /** Whether a directory exists only because there is something in it. */
+    private static boolean isImplied(FileInfo entry) {
+        return entry.isDirectory() && entry.version() == 0;
+    }
+
+    private static ObjectNode jsonOfImplied(FileInfo directory) {
+        return JsonNodeFactory.instance.objectNode().put("key", directory.key()).put("kind", directory.kind());
+    }
 
     /** Visits a file, or everything in a directory. @throws Failure if there is neither */
     private static void visit(RemoteFiles files, RemotePath path, boolean recursive, RemoteFiles.Visitor visitor)
@@ -79,7 +90,12 @@ public final class BrowseCommands {
             if (session.json()) {
                 try (JsonGenerator json = session.jsonStream()) {
                     json.writeStartArray();
-                    visit(files, path, recursive, json::writePOJO);
+                    visit(
+                            files,
+                            path,
+                            recursive,
+                            entry -> json.writePOJO(
+                                    isImplied(entry) ? jsonOfImplied(entry).put("size", 0) : entry));
                     json.writeEndArray();
                 }
                 session.print("");
@@ -132,7 +148,7 @@ public final class BrowseCommands {
             }
             FileInfo entry = find(new RemoteFiles(session.client()), path);
             if (session.json()) {
-                session.printJson(entry);
+                session.printJson(isImplied(entry) ? jsonOfImplied(entry) : entry);
                 return ExitCode.DONE;
             }
             Table table = new Table().row("path", path.withKey(entry.key())).row("kind", entry.kind());

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -287,7 +288,8 @@ public final class ApiClient implements AutoCloseable {
                         cause));
             }
             ApiException silence = ApiException.unavailable(
-                    "no API server answers at " + server + "; "
+                    "no API server answers at " + server
+                            + (cause instanceof SSLException ? " with TLS (" + reason + ")" : "") + "; "
                             + settings.hints().unreachable(),
                     cause);
             if (!hasBeenAnswered && !settings.waitsForFirstAnswer()) {
