@@ -12,13 +12,14 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a leader's log to one follower, on a thread of its own. It differs from Ratis' appender in three ways:
+ * Sends a leader's log to one follower, on a thread of its own. It differs from Ratis' appender in four ways:
  *
  * <ul>
  *   <li>The thread is woken only if it has something to send. Ratis wakes it for each entry, each reply and each commit; most of these
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A follower learns of a commit with the next request. If none follows within {@value #ANNOUNCE_AFTER_MS} ms of the last one, an early
  *       heartbeat announces the commit ({@code docs/decisions/0022}). If that is lost, the next regular heartbeat does.
  *   <li>A follower that the majority can spare gets its entries in batches: see {@link SpareHold}.
+ *   <li>A follower whose state ends just before this log catches up: see {@link #shouldNotifyToInstallSnapshot}.
  * </ul>
  *
  * Only the appender's thread writes the fields.
@@ -116,6 +118,18 @@ final class Appender extends GrpcLogAppender {
             }
         }
         return request;
+    }
+
+    /**
+     * The log's first entry cannot be sent without the term of the one before it. Ratis offers it all the same, and a follower whose state
+     * ends there answers for ever that it needs no copy. Naming the second entry makes it copy the state.
+     */
+    @Override
+    public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
+        TermIndex first = super.shouldNotifyToInstallSnapshot();
+        return first == null || first.getIndex() == 0 || getPrevious(first.getIndex()) != null
+                ? first
+                : TermIndex.valueOf(first.getTerm(), first.getIndex() + 1);
     }
 
     private boolean isHeld() {
