@@ -13,6 +13,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -24,16 +25,17 @@ public final class StateNames {
     private static final DateTimeFormatter MOMENT = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss xx", Locale.ROOT);
 
     private final BiPredicate<String, String> hasSnapshot;
-    private final Clock clock;
+    private final Supplier<Clock> clock;
     private final Consumer<String> notes;
 
     /**
      * Creates an instance that reads times without a zone in the zone of the clock.
      *
      * @param hasSnapshot takes a volume and a name; called only for names that are also times
+     * @param clock called only for times, because loading the time zones delays a command
      * @param notes receives the moment that a time without a zone was taken for
      */
-    StateNames(BiPredicate<String, String> hasSnapshot, Clock clock, Consumer<String> notes) {
+    StateNames(BiPredicate<String, String> hasSnapshot, Supplier<Clock> clock, Consumer<String> notes) {
         this.hasSnapshot = hasSnapshot;
         this.clock = clock;
         this.notes = notes;
@@ -41,12 +43,13 @@ public final class StateNames {
 
     /** Returns an instance that asks the session's cluster for snapshots. */
     public static StateNames of(Session session) {
-        return new StateNames((volume, name) -> hasSnapshot(session, volume, name), localClock(), session::info);
+        return new StateNames(
+                (volume, name) -> hasSnapshot(session, volume, name), StateNames::localClock, session::info);
     }
 
     /** Returns an instance that takes every valid name for a snapshot, as the commands that create and delete them must. */
     static StateNames offline() {
-        return new StateNames((volume, name) -> true, localClock(), note -> {});
+        return new StateNames((volume, name) -> true, StateNames::localClock, note -> {});
     }
 
     @SuppressWarnings("JavaTimeDefaultTimeZone") // Users type times in their own zone, in which `ls` prints them.
@@ -94,9 +97,10 @@ public final class StateNames {
 
     private Instant time(String text, String remark) {
         try {
-            Instant time = PointInTime.parse(text, clock.instant().truncatedTo(ChronoUnit.MILLIS), clock.getZone());
+            Clock local = clock.get();
+            Instant time = PointInTime.parse(text, local.instant().truncatedTo(ChronoUnit.MILLIS), local.getZone());
             if (PointInTime.lacksZone(text)) {
-                notes.accept("taking " + text + " as " + MOMENT.format(time.atZone(clock.getZone())) + remark);
+                notes.accept("taking " + text + " as " + MOMENT.format(time.atZone(local.getZone())) + remark);
             }
             return time;
         } catch (IllegalArgumentException e) {

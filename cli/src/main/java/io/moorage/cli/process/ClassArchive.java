@@ -23,11 +23,12 @@ public enum ClassArchive {
                     ClassArchive.SERVERS,
                     ClassArchive.STORAGE,
                     ClassArchive.CONTROL,
+                    "org/apache/hc/client5/",
                     ClassArchive.LINKS_TO_PICOCLI)),
     NODE(
             true,
             ClassArchive.CONTROL
-                    + "|picocli/|io/moorage/(cli|localkubernetes|crds|client)/|java/net/http/|jdk/internal/net/http/"),
+                    + "|picocli/|org/apache/hc/|io/moorage/(cli|localkubernetes|crds|client)/|java/net/http/|jdk/internal/net/http/"),
     /** For the supervisor and API servers. */
     CONTROL_PLANE(true, ClassArchive.STORAGE + "|picocli/|io/moorage/cli/(commands|files)/"),
     /** From a training run of its own, which the launcher makes at the first {@code moorage serve}. */
@@ -41,9 +42,8 @@ public enum ClassArchive {
     private static final String SERVERS =
             "io/(grpc|netty|micrometer|prometheus)/|com/google/|ch/qos/|(com/sun/org|jdk/jfr|(javax|sun)/management)/";
     private static final String STORAGE = "org/apache/ratis/|org/rocksdb/|io/moorage/node/";
-    private static final String CONTROL =
-            "io/(fabric8|javaoperatorsdk|javalin)/|org/(eclipse|antlr|bouncycastle|apache/hc)/"
-                    + "|kotlin/|jakarta/|(dev/)?cel/|com/networknt/|io/moorage/(api|operator|mover|admin|backup)/";
+    private static final String CONTROL = "io/(fabric8|javaoperatorsdk|javalin)/|org/(eclipse|antlr|bouncycastle)/"
+            + "|kotlin/|jakarta/|(dev/)?cel/|com/networknt/|io/moorage/(api|operator|mover|admin|backup)/";
 
     /** Lines that would make the JVM link classes of picocli, which it then leaves out. */
     private static final String LINKS_TO_PICOCLI = "@cp (picocli|io/moorage/cli)/|@lambda-proxy .*picocli/";

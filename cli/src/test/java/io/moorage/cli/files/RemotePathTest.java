@@ -65,7 +65,7 @@ class RemotePathTest {
         List<String> notes = new ArrayList<>();
         StateNames states = new StateNames(
                 (volume, name) -> name.startsWith("2026-12-24"),
-                Clock.fixed(Instant.parse("2026-12-26T12:00:00Z"), ZoneId.of("Europe/Berlin")),
+                () -> Clock.fixed(Instant.parse("2026-12-26T12:00:00Z"), ZoneId.of("Europe/Berlin")),
                 notes::add);
         assertThat(RemotePath.parse(text, false, states)).isEqualTo(new RemotePath("v", state, key == null ? "" : key));
         assertThat(notes).hasSize(note == null ? 0 : 1).allMatch(line -> line.contains(" as " + note));
