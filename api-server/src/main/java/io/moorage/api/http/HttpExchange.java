@@ -27,7 +27,7 @@ import java.util.Set;
  * operations of the JSON APIs share. Not thread-safe.
  */
 public final class HttpExchange {
-    public static final ObjectMapper JSON = new ObjectMapper();
+    public static final ObjectMapper JSON = Wire.JSON;
 
     private static final Set<String> FORM_TYPES =
             Set.of("application/x-www-form-urlencoded", "multipart/form-data", "text/plain");
@@ -454,7 +454,7 @@ public final class HttpExchange {
     public void json(int status, Record value) throws IOException {
         context.status(status);
         context.contentType("application/json");
-        context.result(Wire.JSON.writeValueAsBytes(value));
+        context.result(JSON.writeValueAsBytes(value));
     }
 
     /** A body that is read into memory. It reserves that memory in the pipeline as its bytes arrive. */
