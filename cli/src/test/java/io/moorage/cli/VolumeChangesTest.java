@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Commands whose work the operator carries out exit with 0 only when it is done. */
 class VolumeChangesTest {
-    private static final String PLAIN = "200 {'name':'v'}";
+    private static final String PLAIN = "200 {'name':'v','usage':{},'status':{'phase':'Ready'}}";
 
     @TempDir
     Path directory;
@@ -175,8 +175,9 @@ class VolumeChangesTest {
     }
 
     private static String encryption(int status, int generation, String reason) {
-        return status + " {'name':'v','encryption':{'keySecret':'k','keyGeneration':" + generation + ",'ready':"
-                + reason.equals("Encrypted") + ",'reason':'" + reason + "','message':'about " + reason + "'}}";
+        return status + " {'name':'v','status':{'phase':'Ready'},'encryption':{'keySecret':'k','keyGeneration':"
+                + generation + ",'ready':" + reason.equals("Encrypted") + ",'reason':'" + reason + "','message':'about "
+                + reason + "'}}";
     }
 
     /** Runs a command against a server that gives these answers, and repeats the last one. */

@@ -73,7 +73,7 @@ public final class ClusterClient {
     public JobInfo.Listing jobs(@Nullable String volume, @Nullable String kind, boolean withIdle) {
         return http.send(
                 request("GET", "/storage/jobs")
-                        .query("all", withIdle)
+                        .query("all", withIdle ? "true" : null)
                         .query("volume", volume)
                         .query("kind", kind),
                 JobInfo.Listing.class);

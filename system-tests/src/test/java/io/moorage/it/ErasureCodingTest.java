@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.moorage.admin.audit.ExtentAudit;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.membership.GroupRecovery;
@@ -198,7 +199,7 @@ class ErasureCodingTest {
                         .setCodec(Codec.CODEC_ZSTD)
                         .setLevel(1)
                         .setDeduplicate(true)
-                        .setChunkKey(DataKey.random().secret())));
+                        .setChunkKey(ByteString.copyFrom(TestFiles.content("chunk key", DataKey.BYTES)))));
         byte[] text =
                 HexFormat.of().formatHex(TestFiles.content("text", 3 * MIB)).getBytes(UTF_8);
         for (String key : List.of("text", "same")) {
@@ -213,7 +214,8 @@ class ErasureCodingTest {
         VolumeStore clone = client.store(TestControlPlane.reference(cluster.status("copy")));
         code(Duration.ZERO);
         long coded = codedBytes();
-        assertThat(coded).isBetween(2L * MIB, 4L * MIB);
+        // Once for both files. Short chunks keep their copies.
+        assertThat(coded).isBetween(1L * MIB, 4L * MIB);
 
         awaitAllShards(narrow);
         setCode("2+2");

@@ -31,8 +31,15 @@ final class WireScenario {
             "(?i).*(version|At|index|Id|time|since|term)|etag|next|horizon|position|lease|group|detail|instance|remainingMs|secretAccessKey|credential|reason");
 
     /** Fields that the release did not have. */
-    private static final Set<String> ADDED =
-            Set.of("erasureCoding", "redundancy", "healing", "attributes", "unreadableKeys", "diskId", "ruleWarnings");
+    private static final Set<String> ADDED = Set.of(
+            "publicAccess",
+            "erasureCoding",
+            "redundancy",
+            "healing",
+            "attributes",
+            "unreadableKeys",
+            "diskId",
+            "ruleWarnings");
 
     /** The body is a null node unless it is JSON. */
     record Exchange(String request, int status, String contentType, JsonNode body) {

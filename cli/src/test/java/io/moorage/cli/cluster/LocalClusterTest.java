@@ -94,7 +94,7 @@ class LocalClusterTest {
     @Test
     void credentialsAreForTheOwnerOnly() throws Exception {
         LocalCluster cluster = LocalCluster.create(directory, 1, 0, FreePorts.cluster(), 128);
-        assertThat(cluster.api().authorization()).isNull();
+        assertThat(cluster.api().authorization()).isEmpty();
         cluster.writeCredentials(new AccessKey("KEY", "SECRET"), "ca");
         assertThat(cluster.api().authorization()).startsWith("Basic ");
         assertThat(cluster.curlConfig()).hasContent("user = \"KEY:SECRET\"");
