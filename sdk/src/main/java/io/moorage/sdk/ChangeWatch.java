@@ -46,7 +46,8 @@ public final class ChangeWatch {
     /**
      * Waits at most so long for the next change.
      *
-     * @throws ApiException.Compacted if the reader has fallen behind what the volume retains; list the keys, and watch anew
+     * @throws io.moorage.sdk.http.ApiException.Compacted if the reader has fallen behind what the volume retains;
+     *     list the keys, and watch anew
      */
     public Optional<ChangeEvent> poll(Duration wait) {
         long startedNanos = nanoTime.getAsLong();
