@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** See {@code docs/upstream/ratis-follower-at-the-start-of-the-log-never-catches-up.md}. */
+/** Followers that Ratis alone would leave behind, at the start of the leader's log and at its end. */
 @NullMarked
 class LogBoundaryTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -53,6 +53,35 @@ class LogBoundaryTest {
             await().atMost(LIMIT)
                     .untilAsserted(
                             () -> assertThat(applied(cluster, away, group)).isGreaterThanOrEqualTo(written));
+        }
+    }
+
+    @Test
+    void memberThatHasLostAcknowledgedEntriesOfAnIdleGroupCatchesUp(@TempDir Path directory) throws Exception {
+        try (InProcessCluster cluster = new InProcessCluster(directory.resolve("cluster"), 3, Map.of())) {
+            VolumeStore volume = cluster.volume("v");
+            GroupId group = volume.volume().group();
+            int leader = cluster.leader(group);
+            int forgetful = (leader + 1) % 3;
+            Path disk = cluster.directory(forgetful);
+            Path earlier = directory.resolve("earlier");
+            cluster.stop(forgetful);
+            try (Stream<Path> files = Files.walk(disk)) {
+                for (Path file : files.toList()) {
+                    Files.copy(file, earlier.resolve(disk.relativize(file)));
+                }
+            }
+            cluster.start(forgetful);
+            put(volume, "lost", content(10), CallOptions.DEFAULT);
+            await().atMost(LIMIT).until(() -> applied(cluster, forgetful, group) == applied(cluster, leader, group));
+            long written = applied(cluster, forgetful, group);
+
+            cluster.stop(forgetful);
+            Files.move(disk, directory.resolve("later"));
+            Files.move(earlier, disk);
+            cluster.start(forgetful);
+
+            await().atMost(LIMIT).until(() -> applied(cluster, forgetful, group) >= written);
         }
     }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a leader's log to one follower, on a thread of its own. It differs from Ratis' appender in four ways:
+ * Sends a leader's log to one follower, on a thread of its own. It differs from Ratis' appender in five ways:
  *
  * <ul>
  *   <li>The thread is woken only if it has something to send. Ratis wakes it for each entry, each reply and each commit; most of these
@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  *       heartbeat announces the commit ({@code docs/decisions/0022}). If that is lost, the next regular heartbeat does.
  *   <li>A follower that the majority can spare gets its entries in batches: see {@link SpareHold}.
  *   <li>A follower whose state ends just before this log catches up: see {@link #shouldNotifyToInstallSnapshot}.
+ *   <li>So does one whose disk has lost acknowledged entries of an idle group: see {@link #getNextIndexForInconsistency}.
  * </ul>
  *
  * Only the appender's thread writes the fields.
@@ -130,6 +131,13 @@ final class Appender extends GrpcLogAppender {
         return first == null || first.getIndex() == 0 || getPrevious(first.getIndex()) != null
                 ? first
                 : TermIndex.valueOf(first.getTerm(), first.getIndex() + 1);
+    }
+
+    /** After a refused heartbeat Ratis trusts the follower's earlier acknowledgements, and would resend nothing until the next write. */
+    @Override
+    protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {
+        long next = super.getNextIndexForInconsistency(requestFirstIndex, replyNextIndex);
+        return next >= getRaftLog().getNextIndex() ? Math.min(next, replyNextIndex) : next;
     }
 
     private boolean isHeld() {
