@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Reads the headers by which a request that a client sends again, to any API server, takes effect once. Both become a client session of the
- * group. The sender's name is part of its id, so nobody can take the session of another user.
+ * Deduplicates retried requests across API servers: it maps the headers Idempotency-Key and X-Moorage-Session to a Raft client session.
+ * The session id is a hash that includes the authenticated user's name, so one user cannot use another user's session.
  */
 @NullMarked
 record RepeatedRequests(HttpExchange exchange) {
