@@ -1,5 +1,10 @@
 package io.moorage.it;
 
+import java.io.IOException;
+import java.nio.file.PathMatcher;
+import java.nio.file.FileSystems;
+import java.util.stream.Stream;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -199,21 +204,21 @@ class ServeIT {
         server.moorage(0, "down", "--delete-data");
     }
 
-    /** The first three kills fall into the first start. {@code -Dmoorage.test.kills=50} makes more of the others. */
+    /** The first four kills fall into the first start. {@code -Dmoorage.test.kills=50} makes more of the others. */
     @Test
     void killsLoseNothingAcknowledged() throws Exception {
         server.withKey(KEY.id(), KEY.secret()).environment.put("MOORAGE_BUCKETS", "files");
         Random random = new Random(44);
-        for (String made : List.of("cluster.json", "data/node/raft", "config/api")) {
+        for (String made : List.of("cluster.json", "data/node/raft", "data/node/raft/*/current/raft-meta", "config/api")) {
             server.launch();
             await().atMost(Duration.ofMinutes(4))
                     .pollInterval(Duration.ofMillis(5))
-                    .until(() -> Files.exists(server.data.resolve(made)));
+                    .ignoreExceptions().until(() -> exists(made));
             server.close();
         }
         Map<String, Integer> acknowledged = new ConcurrentHashMap<>();
         try (S3Client s3 = S3Clients.of(KEY, server.s3()).build()) {
-            for (int kill = 3; kill < Integer.getInteger("moorage.test.kills", 6); kill++) {
+            for (int kill = 4; kill < Integer.getInteger("moorage.test.kills", 7); kill++) {
                 server.start();
                 int wanted = acknowledged.size() + 10 + random.nextInt(60);
                 List<Thread> writers = new ArrayList<>();
@@ -240,6 +245,13 @@ class ServeIT {
                     .isTrue());
         }
         server.moorage(0, "fsck", "files");
+    }
+
+    private boolean exists(String glob) throws IOException {
+        PathMatcher matcher = FileSystems.getDefault().getPathMatcher("glob:" + glob);
+        try (Stream<Path> files = Files.walk(server.data)) {
+            return files.map(server.data::relativize).anyMatch(matcher::matches);
+        }
     }
 
     private static void write(S3Client s3, String prefix, int size, Map<String, Integer> acknowledged) {

@@ -64,7 +64,7 @@ public final class ServeProcess implements AutoCloseable {
     void start(String... options) throws IOException {
         launch(options);
         await().atMost(Duration.ofMinutes(4)).until(() -> !process.isAlive() || output().contains("There is one copy"));
-        assertThat(process.isAlive()).as(output()).isTrue();
+        assertThat(process.isAlive()).as(output() + log()).isTrue();
     }
 
     /** Starts the process, and returns the message with which it fails. */
@@ -83,6 +83,12 @@ public final class ServeProcess implements AutoCloseable {
 
     String output() throws IOException {
         return Files.readString(output);
+    }
+
+    /** The directory is gone when a failure is read. */
+    private String log() throws IOException {
+        Path log = data.resolve("run/serve.log");
+        return Files.exists(log) ? new String(Files.readAllBytes(log), UTF_8) : "";
     }
 
     URI s3() {

@@ -26,6 +26,7 @@ import java.util.UUID;
  * raft/{group}/          Raft log of each replica
  * groups/{group}/        state, extents and wrapped keys of each replica
  * locked/{group}/        Raft log of an encrypted replica, only while the node starts
+ * new-log/               Raft log of a replica, only while it is created
  * removed/               Raft logs that Ratis moved away when their groups were removed
  * successions/{group}    id of the group that replaced a group without a majority
  * superseded/{group}/    replica of such a group that was not used for the replacement; kept for manual inspection

@@ -1,5 +1,7 @@
 package io.moorage.node.raft;
 
+import io.moorage.node.raft.log.LogDirectory;
+
 import io.moorage.node.config.NodeConfig;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.group.FormatUpgrade;
@@ -129,7 +131,7 @@ public final class RaftHost implements AutoCloseable {
                 membership,
                 directory,
                 resources,
-                SupersededGroups::readMembers,
+                LogDirectory::readMembers,
                 config.storage().reserveBytes());
         for (UUID group : locked) {
             encrypted.lock(group);

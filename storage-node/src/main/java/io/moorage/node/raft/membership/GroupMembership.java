@@ -1,5 +1,7 @@
 package io.moorage.node.raft.membership;
 
+import io.moorage.node.raft.log.LogDirectory;
+
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.moorage.node.disk.DurableFiles;
@@ -109,13 +111,14 @@ public final class GroupMembership {
                     "this node is " + groups.nodeId() + ", which is not among the members of group " + group);
         }
         deleteFormerFiles(group);
+        Path log = LogDirectory.create(directory, group, members);
         RaftClientReply reply = client.addGroup(
                 RaftGroup.valueOf(
                         RaftGroupId.valueOf(group),
-                        members.stream().map(RatisClient::peer).toList()),
-                true);
+                        members.stream().map(RatisClient::peer).toList()));
         if (!reply.isSuccess()) {
             groups.remove(group);
+ DurableFiles.deleteTree(log);
             throw CallException.refused(
                     ErrorCode.ERROR_CODE_INTERNAL,
                     "cannot create group " + group + ": " + Reasons.of(reply.getException()));

@@ -216,7 +216,7 @@ public final class StoppedReplicas {
     /** Opens the log and state that are on disk. */
     public synchronized void open(UUID group) throws IOException {
         // The group is given without members: they are in the log.
-        RaftClientReply reply = client.addGroup(RaftGroup.valueOf(RaftGroupId.valueOf(group)), false);
+        RaftClientReply reply = client.addGroup(RaftGroup.valueOf(RaftGroupId.valueOf(group)));
         if (!reply.isSuccess()) {
             throw reply.getException();
         }

@@ -108,10 +108,10 @@ public final class RatisClient {
         }
     }
 
-    /** @param isNew create an empty log; otherwise open the one on disk */
-    public RaftClientReply addGroup(RaftGroup group, boolean isNew) throws IOException {
+    /** Opens the log that is on disk. */
+    public RaftClientReply addGroup(RaftGroup group) throws IOException {
         return server.groupManagement(
-                GroupManagementRequest.newAdd(clientId, server.getId(), callIds.incrementAndGet(), group, isNew));
+                GroupManagementRequest.newAdd(clientId, server.getId(), callIds.incrementAndGet(), group, false));
     }
 
     public RaftClientReply removeGroup(UUID group, boolean deleteLog) throws IOException {

@@ -1,5 +1,7 @@
 package io.moorage.node.raft.recovery;
 
+import io.moorage.node.raft.log.LogDirectory;
+
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.log.LogInspection;
@@ -33,8 +35,7 @@ import org.apache.ratis.protocol.RaftPeer;
  * {@link #finishMoves} does so after a crash. Thread-safe.
  */
 public final class SupersededGroups {
-    /** Ratis' file with a group's latest committed membership. */
-    private static final String CONFIGURATION = "raft-meta.conf";
+
 
     /** In place of a log index: this node's replica was not used for the successor. */
     private static final long NOT_USED = -1;
@@ -133,7 +134,8 @@ public final class SupersededGroups {
         Path dataTarget;
         Path logTarget;
         if (succession.isLocal()) {
-            writeConfiguration(log, succession.configurationIndex(), self);
+            // The index is above that of the last entry. Once elected, the member appends a membership of its own.
+ LogDirectory.writeMembers(log, succession.configurationIndex(), List.of(self));
             dataTarget = directory.group(succession.successor());
             logTarget = log(succession.successor());
         } else {
@@ -163,36 +165,4 @@ public final class SupersededGroups {
         return directory.raft().resolve(group.toString());
     }
 
-    /**
-     * Makes one node the only member of a closed log. Ratis uses the configuration with the highest index, in this file or in the log, so
-     * the index must be higher than that of the last log entry. Once elected, the member appends a configuration of its own.
-     */
-    private static void writeConfiguration(Path log, long index, Member onlyMember) throws IOException {
-        RaftProtos.LogEntryProto entry = RaftProtos.LogEntryProto.newBuilder()
-                .setIndex(index)
-                .setConfigurationEntry(RaftProtos.RaftConfigurationProto.newBuilder()
-                        .addPeers(RatisClient.peer(onlyMember).getRaftPeerProto()))
-                .build();
-        DurableFiles.write(log.resolve("current").resolve(CONFIGURATION), entry.toByteArray());
-    }
-
-    /** Reads the members from a closed log: those of the latest membership that was committed here, or none. */
-    public static List<Member> readMembers(Path log) throws IOException {
-        Path file = log.resolve("current").resolve(CONFIGURATION);
-        List<Member> members = new ArrayList<>();
-        if (Files.exists(file)) {
-            try (InputStream in = Files.newInputStream(file)) {
-                RaftProtos.LogEntryProto.parseFrom(in)
-                        .getConfigurationEntry()
-                        .getPeersList()
-                        .forEach(peer -> members.add(RatisClient.member(RaftPeer.newBuilder()
-                                .setId(peer.getId())
-                                .setAddress(peer.getAddress())
-                                .setClientAddress(peer.getClientAddress())
-                                .setPriority(peer.getPriority())
-                                .build())));
-            }
-        }
-        return members;
-    }
 }

@@ -1,5 +1,7 @@
 package io.moorage.node.raft.recovery;
 
+import io.moorage.node.raft.log.LogDirectory;
+
 import com.google.protobuf.ByteString;
 import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.membership.EncryptedReplicas;
@@ -54,7 +56,7 @@ public final class SupersessionCheck {
                 if (Files.isDirectory(log.resolve("current")) && !name.contains(".")) {
                     members.put(
                             UUID.fromString(name),
-                            SupersededGroups.readMembers(log).stream()
+                            LogDirectory.readMembers(log).stream()
                                     .filter(member -> !member.getNodeId().equals(self.getNodeId()))
                                     .map(Member::getServiceAddress)
                                     .toList());

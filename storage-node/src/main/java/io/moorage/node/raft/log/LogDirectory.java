@@ -1,0 +1,88 @@
+package io.moorage.node.raft.log;
+
+import io.moorage.node.disk.DurableFiles;
+import io.moorage.node.disk.StorageDirectory;
+import io.moorage.node.raft.ratis.RatisClient;
+import io.moorage.protocol.v1.Member;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.util.SizeInBytes;
+import org.jspecify.annotations.NullMarked;
+
+/** Creates the directory of a Raft log, and reads and writes the members that a closed log starts with. */
+@NullMarked
+public final class LogDirectory {
+    /** Ratis' file with a group's latest committed membership. */
+    private static final String CONFIGURATION = "raft-meta.conf";
+
+    /** Any membership in the log has a higher index, and so wins. Ratis refuses -1. */
+    private static final long BEFORE_THE_LOG = -2;
+
+    private LogDirectory() {}
+
+    /**
+     * Creates an empty log that knows its members, atomically. Ratis keeps them only in memory until the first leader has written them to
+     * the log: {@code docs/upstream/ratis-forgets-the-first-members.md}. For one thread at a time.
+     *
+     * @param members empty for a replica that will be added to an existing group
+     * @return the directory
+     * @throws IOException also if the group has a log
+     */
+    public static Path create(StorageDirectory directory, UUID group, List<Member> members) throws IOException {
+        Path draft = directory.root().resolve("new-log");
+        DurableFiles.deleteTree(draft);
+        try (RaftStorage storage = RaftStorage.newBuilder()
+                .setDirectory(draft.toFile())
+                .setOption(RaftStorage.StartupOption.FORMAT)
+                .setStorageFreeSpaceMin(SizeInBytes.ZERO)
+                .build()) {
+            storage.initialize();
+        }
+        if (!members.isEmpty()) {
+            writeMembers(draft, BEFORE_THE_LOG, members);
+        }
+        Path log = directory.raft().resolve(group.toString());
+        DurableFiles.move(draft, log);
+        return log;
+    }
+
+    /** Ratis uses the membership with the highest index, of this one and those in the log. */
+    public static void writeMembers(Path log, long index, List<Member> members) throws IOException {
+        RaftConfigurationProto.Builder configuration = RaftConfigurationProto.newBuilder();
+        members.forEach(member -> configuration.addPeers(RatisClient.peer(member).getRaftPeerProto()));
+        LogEntryProto entry = LogEntryProto.newBuilder()
+                .setIndex(index)
+                .setConfigurationEntry(configuration)
+                .build();
+        DurableFiles.write(log.resolve("current").resolve(CONFIGURATION), entry.toByteArray());
+    }
+
+    /** Returns the latest membership that was committed here, or else the first one; empty for a replica that has yet to join. */
+    public static List<Member> readMembers(Path log) throws IOException {
+        Path file = log.resolve("current").resolve(CONFIGURATION);
+        List<Member> members = new ArrayList<>();
+        if (Files.exists(file)) {
+            try (InputStream in = Files.newInputStream(file)) {
+                LogEntryProto.parseFrom(in)
+                        .getConfigurationEntry()
+                        .getPeersList()
+                        .forEach(peer -> members.add(RatisClient.member(RaftPeer.newBuilder()
+                                .setId(peer.getId())
+                                .setAddress(peer.getAddress())
+                                .setClientAddress(peer.getClientAddress())
+                                .setPriority(peer.getPriority())
+                                .build())));
+            }
+        }
+        return members;
+    }
+}
