@@ -4,8 +4,8 @@ import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.ApiResponse;
+import io.moorage.sdk.http.ArrayReadingStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * by then, reading fails with {@link ApiException.ConditionFailed} or {@link ApiException.NotFound}. Not thread-safe.
  */
 @NullMarked
-public final class FileStream extends InputStream {
+public final class FileStream extends ArrayReadingStream {
     /** A server that accepts the request and then sends nothing gets so many chances in a row. */
     private static final int MAX_EMPTY_RESPONSES = 5;
 
@@ -68,12 +68,6 @@ public final class FileStream extends InputStream {
         opened.header("Content-Length").ifPresent(length -> end = Math.min(end, first + Long.parseLong(length)));
         opened.skipNBytes(Math.min(position, end) - first);
         return opened;
-    }
-
-    @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
     }
 
     @Override

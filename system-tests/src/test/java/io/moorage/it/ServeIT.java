@@ -1,10 +1,5 @@
 package io.moorage.it;
 
-import java.io.IOException;
-import java.nio.file.PathMatcher;
-import java.nio.file.FileSystems;
-import java.util.stream.Stream;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -18,12 +13,15 @@ import io.moorage.api.users.Users.AccessKey;
 import io.moorage.cli.ImageCommand;
 import io.moorage.crds.StorageCluster;
 import io.moorage.it.s3.S3Clients;
+import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.PathMatcher;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,6 +31,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -209,11 +208,13 @@ class ServeIT {
     void killsLoseNothingAcknowledged() throws Exception {
         server.withKey(KEY.id(), KEY.secret()).environment.put("MOORAGE_BUCKETS", "files");
         Random random = new Random(44);
-        for (String made : List.of("cluster.json", "data/node/raft", "data/node/raft/*/current/raft-meta", "config/api")) {
+        for (String made :
+                List.of("cluster.json", "data/node/raft", "data/node/raft/*/current/raft-meta", "config/api")) {
             server.launch();
             await().atMost(Duration.ofMinutes(4))
                     .pollInterval(Duration.ofMillis(5))
-                    .ignoreExceptions().until(() -> exists(made));
+                    .ignoreExceptions()
+                    .until(() -> exists(made));
             server.close();
         }
         Map<String, Integer> acknowledged = new ConcurrentHashMap<>();

@@ -240,13 +240,7 @@ public final class ApiConnection {
 
     /** Returns the body of the last response. It fails if the connection ends too early. Closing it reads the rest. */
     public InputStream body() {
-        return new InputStream() {
-            @Override
-            public int read() throws IOException {
-                byte[] one = new byte[1];
-                return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
-            }
-
+        return new ArrayReadingStream() {
             @Override
             public int read(byte[] target, int offset, int length) throws IOException {
                 setWaiting(true);

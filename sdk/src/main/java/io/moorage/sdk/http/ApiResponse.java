@@ -9,7 +9,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** A response whose body is still arriving, as a stream of that body. It holds a connection until it is closed. Not thread-safe. */
 @NullMarked
-public final class ApiResponse extends InputStream {
+public final class ApiResponse extends ArrayReadingStream {
     private final WatchedPool pool;
     private final ApiConnection connection;
     private final ClassicHttpResponse head;
@@ -30,12 +30,6 @@ public final class ApiResponse extends InputStream {
 
     public Optional<String> header(String name) {
         return Optional.ofNullable(head.getFirstHeader(name)).map(Header::getValue);
-    }
-
-    @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
     }
 
     @Override

@@ -14,7 +14,7 @@ import org.jspecify.annotations.NullMarked;
  * which spares two copies of each byte. Closing reads the rest. Not thread-safe.
  */
 @NullMarked
-final class PlainBody extends InputStream {
+final class PlainBody extends ArrayReadingStream {
     private final SessionInputBuffer buffered;
     private final InputStream stream;
     private final ReadableByteChannel channel;
@@ -36,12 +36,6 @@ final class PlainBody extends InputStream {
     void readInto(ByteBuffer target) throws IOException {
         int count = counted(channel.read(target.slice(target.position(), (int) Math.min(left, target.remaining()))));
         target.position(target.position() + count);
-    }
-
-    @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
     }
 
     @Override

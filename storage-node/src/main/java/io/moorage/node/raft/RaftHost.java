@@ -1,7 +1,5 @@
 package io.moorage.node.raft;
 
-import io.moorage.node.raft.log.LogDirectory;
-
 import io.moorage.node.config.NodeConfig;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.group.FormatUpgrade;
@@ -10,6 +8,7 @@ import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.group.Proposer;
 import io.moorage.node.raft.group.ReplicaStatus;
 import io.moorage.node.raft.log.LockedLogs;
+import io.moorage.node.raft.log.LogDirectory;
 import io.moorage.node.raft.log.LogInspection;
 import io.moorage.node.raft.log.LogReader;
 import io.moorage.node.raft.membership.EncryptedReplicas;

@@ -58,7 +58,8 @@ public final class LogDirectory {
     /** Ratis uses the membership with the highest index, of this one and those in the log. */
     public static void writeMembers(Path log, long index, List<Member> members) throws IOException {
         RaftConfigurationProto.Builder configuration = RaftConfigurationProto.newBuilder();
-        members.forEach(member -> configuration.addPeers(RatisClient.peer(member).getRaftPeerProto()));
+        members.forEach(
+                member -> configuration.addPeers(RatisClient.peer(member).getRaftPeerProto()));
         LogEntryProto entry = LogEntryProto.newBuilder()
                 .setIndex(index)
                 .setConfigurationEntry(configuration)

@@ -1,13 +1,12 @@
 package io.moorage.node.raft.membership;
 
-import io.moorage.node.raft.log.LogDirectory;
-
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.group.ReplicaStatus;
+import io.moorage.node.raft.log.LogDirectory;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.raft.ratis.ReplayGuard;
 import io.moorage.node.replica.Replica;
@@ -112,13 +111,12 @@ public final class GroupMembership {
         }
         deleteFormerFiles(group);
         Path log = LogDirectory.create(directory, group, members);
-        RaftClientReply reply = client.addGroup(
-                RaftGroup.valueOf(
-                        RaftGroupId.valueOf(group),
-                        members.stream().map(RatisClient::peer).toList()));
+        RaftClientReply reply = client.addGroup(RaftGroup.valueOf(
+                RaftGroupId.valueOf(group),
+                members.stream().map(RatisClient::peer).toList()));
         if (!reply.isSuccess()) {
             groups.remove(group);
- DurableFiles.deleteTree(log);
+            DurableFiles.deleteTree(log);
             throw CallException.refused(
                     ErrorCode.ERROR_CODE_INTERNAL,
                     "cannot create group " + group + ": " + Reasons.of(reply.getException()));

@@ -1,22 +1,18 @@
 package io.moorage.node.raft.recovery;
 
-import io.moorage.node.raft.log.LogDirectory;
-
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.disk.StorageDirectory;
+import io.moorage.node.raft.log.LogDirectory;
 import io.moorage.node.raft.log.LogInspection;
-import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.replica.Replica;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.SystemFiles;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +20,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.ratis.proto.RaftProtos;
-import org.apache.ratis.protocol.RaftPeer;
 
 /**
  * The superseded groups that this node was a member of, and their files. Each has a record on disk, which is never deleted: a former
@@ -35,7 +29,6 @@ import org.apache.ratis.protocol.RaftPeer;
  * {@link #finishMoves} does so after a crash. Thread-safe.
  */
 public final class SupersededGroups {
-
 
     /** In place of a log index: this node's replica was not used for the successor. */
     private static final long NOT_USED = -1;
@@ -135,7 +128,7 @@ public final class SupersededGroups {
         Path logTarget;
         if (succession.isLocal()) {
             // The index is above that of the last entry. Once elected, the member appends a membership of its own.
- LogDirectory.writeMembers(log, succession.configurationIndex(), List.of(self));
+            LogDirectory.writeMembers(log, succession.configurationIndex(), List.of(self));
             dataTarget = directory.group(succession.successor());
             logTarget = log(succession.successor());
         } else {
@@ -164,5 +157,4 @@ public final class SupersededGroups {
     private Path log(UUID group) {
         return directory.raft().resolve(group.toString());
     }
-
 }

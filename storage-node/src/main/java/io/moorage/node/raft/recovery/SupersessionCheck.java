@@ -1,9 +1,8 @@
 package io.moorage.node.raft.recovery;
 
-import io.moorage.node.raft.log.LogDirectory;
-
 import com.google.protobuf.ByteString;
 import io.moorage.node.raft.group.LocalGroups;
+import io.moorage.node.raft.log.LogDirectory;
 import io.moorage.node.raft.membership.EncryptedReplicas;
 import io.moorage.node.raft.membership.StoppedReplicas;
 import io.moorage.node.raft.recovery.SupersededGroups.Succession;
