@@ -60,8 +60,10 @@ nav:
       - how-to/limit-request-rates.md
       - how-to/answer-alerts.md
       - how-to/recover-a-lost-majority.md
+      - how-to/measure-speed.md
   - Reference:
       - reference/cli.md
+      - reference/cli-administration.md
       - reference/rest.md
       - reference/rest-administration.md
       - reference/s3.md
@@ -71,6 +73,7 @@ nav:
       - reference/mountable-volumes.md
       - reference/jobs.md
       - reference/configuration.md
+      - reference/metrics.md
       - reference/input.md
       - glossary.md
       - Custom resources:
@@ -84,12 +87,15 @@ nav:
           - reference/resources/storageuser.md
   - Explanation:
       - architecture.md
+      - packages.md
       - consistency.md
       - reliability.md
+      - outages.md
       - mounts.md
       - exclusive-mounts.md
       - security.md
       - performance.md
+      - costs.md
       - scaling.md
       - local-kubernetes.md
       - decisions/README.md

@@ -87,7 +87,8 @@ class DocumentationTest {
 
     @Test
     void classesThatTheArchitectureNamesExist() {
-        assertThat(unknownNames(Stream.of(ROOT.resolve("docs/architecture.md")), TYPE))
+        assertThat(unknownNames(
+                        Stream.of(ROOT.resolve("docs/architecture.md"), ROOT.resolve("docs/packages.md")), TYPE))
                 .isEmpty();
     }
 
@@ -101,7 +102,7 @@ class DocumentationTest {
         assertThat(directories).allMatch(directory -> Files.exists(directory.resolve("package-info.java")));
 
         List<String> described = new ArrayList<>();
-        for (String table : read(ROOT.resolve("docs/architecture.md")).split("\n\n")) {
+        for (String table : read(ROOT.resolve("docs/packages.md")).split("\n\n")) {
             if (table.startsWith("| package of ")) {
                 List<String> names = firstColumn(table);
                 String parent = names.remove(0);

@@ -12,11 +12,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The names of metrics in docs/reference/configuration.md. Each program's tests compare them with what it exports, and
+ * The names of metrics in docs/reference/metrics.md. Each program's tests compare them with what it exports, and
  * the chart's tests with what alerts and the dashboard use, so that no alert waits for a metric that no program exports.
  */
 public final class DocumentedMetrics {
-    private static final Path PAGE = Path.of("../docs/reference/configuration.md");
+    private static final Path PAGE = Path.of("../docs/reference/metrics.md");
     private static final Pattern ROW = Pattern.compile("^\\| (`.*`) \\| ([a-zA-Z ]+) \\|.*$");
     private static final Pattern NAME = Pattern.compile("`([a-z_0-9]+)`");
     private static final String CLUSTER_LABEL = "moorage_io_cluster";
@@ -37,8 +37,6 @@ public final class DocumentedMetrics {
     private static Set<String> names(Predicate<String> owner) {
         try {
             return Files.readAllLines(PAGE).stream()
-                    .dropWhile(line -> !line.equals("## Metrics"))
-                    .takeWhile(line -> !line.startsWith("## ") || line.equals("## Metrics"))
                     .map(ROW::matcher)
                     .filter(row -> row.matches() && owner.test(row.group(2)))
                     .flatMap(row -> NAME.matcher(row.group(1)).results())

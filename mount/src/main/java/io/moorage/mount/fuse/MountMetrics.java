@@ -21,7 +21,7 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
-/** The metrics of one mount, in the registry of its daemon. docs/reference/configuration.md lists them. Thread-safe. */
+/** The metrics of one mount, in the registry of its daemon. docs/reference/metrics.md lists them. Thread-safe. */
 @NullMarked
 final class MountMetrics {
     private static final Duration[] BUCKETS = LongStream.of(1, 5, 25, 100, 500, 2000, 10_000)
