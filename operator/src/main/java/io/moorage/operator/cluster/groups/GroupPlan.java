@@ -80,7 +80,10 @@ public final class GroupPlan {
         findObsolete(cluster, volumes);
     }
 
-    /** Each code gets the fewest groups with which all nodes store equally many shards, at most 12. Existing groups stay. */
+    /**
+     * Each code gets the fewest groups with which all nodes store equally many shards, at most 12. Existing groups stay,
+     * unless their removal has begun: their last replica may be gone already, and no group is created twice.
+     */
     private void addStriped(StorageCluster cluster, Collection<Volume> volumes) {
         Map<ErasureCode, Long> epochs = new TreeMap<>(Comparator.comparing(ErasureCode::toString));
         for (Volume volume : volumes) {
@@ -100,11 +103,15 @@ public final class GroupPlan {
             Set<GroupId> groups = new TreeSet<>(Comparator.comparing(GroupId::toString));
             previousReplicas.keySet().stream()
                     .filter(id -> ErasureCode.of(id).equals(Optional.of(code)))
+                    .filter(id -> previousReplicas.get(id) >= code.width())
                     .forEach(groups::add);
             int count =
                     nodes < code.width() ? 0 : Math.min(nodes / IntMath.gcd(nodes, code.width()), MAX_DEFAULT_GROUPS);
             for (int ordinal = 0; groups.size() < count; ordinal++) {
-                groups.add(ids.current(GroupIds.ofStripe(cluster, code, epoch, ordinal)));
+                GroupId id = ids.current(GroupIds.ofStripe(cluster, code, epoch, ordinal));
+                if (!previousReplicas.containsKey(id)) {
+                    groups.add(id);
+                }
             }
             groups.forEach(id -> desired.put(id, new DesiredGroup(id, code.width(), false)));
         });

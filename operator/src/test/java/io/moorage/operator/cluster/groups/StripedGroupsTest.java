@@ -45,11 +45,15 @@ class StripedGroupsTest {
     }
 
     private static StorageCluster withExistingGroup(int nodes) {
+        return withGroup(nodes, EXISTING, 6);
+    }
+
+    private static StorageCluster withGroup(int nodes, GroupId id, int replicas) {
         StorageCluster cluster = SnapshotBuilder.cluster(nodes);
         cluster.setStatus(StorageClusterStatusBuilder.builder()
                 .groups(List.of(GroupStatusBuilder.builder()
-                        .id(EXISTING.toString())
-                        .replicas(6)
+                        .id(id.toString())
+                        .replicas(replicas)
                         .volumes(0)
                         .erasureCode("4+2")
                         .build()))
@@ -77,6 +81,18 @@ class StripedGroupsTest {
         assertThat(striped(withExistingGroup(5), volume("4+2", 1))).containsExactly(EXISTING);
         assertThat(striped(SnapshotBuilder.cluster(6), volume("4+2", 1)))
                 .doesNotContainAnyElementsOf(striped(SnapshotBuilder.cluster(6), volume("4+2", 3)));
+    }
+
+    @Test
+    void aGroupWhoseRemovalHasBegunIsReplacedWhenItsCodeIsWantedAgain() {
+        Volume volume = volume("4+2", 1);
+        GroupId first = striped(SnapshotBuilder.cluster(6), volume).get(0);
+        StorageCluster removing = withGroup(6, first, 1);
+
+        assertThat(striped(removing, volume)).hasSize(1).doesNotContain(first);
+        assertThat(GroupPlan.of(removing, List.of(volume))
+                        .isRemoved(first, SnapshotBuilder.nodes(6).build()))
+                .isTrue();
     }
 
     @Test
