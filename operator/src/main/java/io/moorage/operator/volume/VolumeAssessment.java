@@ -133,7 +133,8 @@ record VolumeAssessment(
                 ? Optional.empty()
                 : Optional.of(new Explanation(
                         "NoLeader",
-                        "its group " + group.id() + " has no leader with a majority; " + describeMembers(group)));
+                        "its group " + group.id() + " has no leader with a majority; "
+                                + describeMembers(group, group.members().size())));
     }
 
     private static Optional<Explanation> degraded(
@@ -146,7 +147,9 @@ record VolumeAssessment(
         otherNumberOfReplicas(resource, cluster, group, volume).ifPresent(all::add);
         if (group.readyMembers() < desired
                 || group.readyMembers() < group.members().size()) {
-            all.add(new Explanation("ReplicasNotReady", describeMembers(group)));
+            all.add(new Explanation(
+                    "ReplicasNotReady",
+                    describeMembers(group, Math.max(desired, group.members().size()))));
         }
         TierPolicies.findProblem(resource, cluster, volume).ifPresent(all::add);
         if (group.group().hasFullMember()) {
@@ -209,12 +212,12 @@ record VolumeAssessment(
                 .orElse(group.members().size());
     }
 
-    private static String describeMembers(GroupVolumes group) {
+    private static String describeMembers(GroupVolumes group, int replicas) {
         List<String> notReady = group.members().stream()
                 .filter(member -> !member.state().equals("Ready"))
                 .map(member -> member.node() + " is " + member.state())
                 .toList();
-        return group.readyMembers() + " of " + group.members().size() + " replicas are ready"
+        return group.readyMembers() + " of " + replicas + " replicas are ready"
                 + (notReady.isEmpty() ? "" : "; " + String.join(", ", notReady));
     }
 }

@@ -307,6 +307,14 @@ class VolumeReconcilerTest {
     }
 
     @Test
+    void countsReadyReplicasAgainstThoseThatTheGroupShouldHave() {
+        ready("v", spec -> {});
+        kubernetes.groups("c", group(group, 5));
+        awaitCondition("v", Moorage.DEGRADED, "True ReplicasNotReady");
+        assertThat(message("v", Moorage.DEGRADED)).contains("3 of 5 replicas are ready");
+    }
+
+    @Test
     void reportsUnreachableNodes() {
         ready("v", spec -> {});
         nodes.down("c-node-2");
