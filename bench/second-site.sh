@@ -5,7 +5,9 @@
 # write is not in the snapshot of diverged writes. Last, it fails over with maxLag, and fails if both sites accept writes at
 # any time. Needs kubectl, jq and python3.
 #
-#   [NODES=3] bench/second-site.sh DIRECTORY
+#   [NODES=3] [CODE=2+1] bench/second-site.sh DIRECTORY
+#
+# With CODE, both volumes have that erasure code, and their data is coded at once. DIRECTORY then needs a file of 1 MiB or more that does not compress.
 set -euo pipefail
 source=${1:?name a directory with files to store}
 home=$(cd "$(dirname "$0")/.." && pwd)
@@ -31,6 +33,7 @@ request() { curl -K "$work/$1/curlrc" -s -o /dev/null -w '%{http_code}' "${@:3}"
 has() { [[ $(request "$1" "$2" --head) == 200 ]]; }
 answers() { [[ $(request "$2" "$3" -T "$0") == "$1" ]]; } # STATUS SITE FILE; of a write
 shows() { [[ $(status "$1" "$2") == true ]]; }
+is_coded() { [[ -z ${CODE:-} ]] || at "$1" kubectl get mvol orders -o json | jq -e '.status.erasureCoding.codedBytes > 0' >/dev/null; }
 has_carried() { (($(<"$work/carried") > $1)); }
 await() {
   local end=$((SECONDS + 300))
@@ -83,14 +86,20 @@ pids+=($!)
 for site in east west; do
   at $site moorage up --nodes "${NODES:-3}" --port-base "${port[$site]}" --volume orders >/dev/null
   at $site moorage user create replication --grant orders:Admin >/dev/null
+  if [[ -n ${CODE:-} ]]; then
+    at $site kubectl patch storagecluster local --type merge -p 'spec: {rebalancing: {codeAfter: 0s}}' >/dev/null
+    set_spec $site "{erasureCoding: '$CODE'}"
+  fi
 done
 copy_tree "$source" "$work/tree"
 at east moorage put -r "$work/tree/." orders:tree/
+await is_coded east
 declare_site west east Standby
 declare_site east west Primary
 say "replication is declared"
 await_checkpoint east
 say "first copy of $(bytes_in "$work/tree") bytes: the link carried $(<"$work/carried")"
+await is_coded west
 [[ $(request west refused -T "$0") == 409 ]]
 before=$(<"$work/carried")
 at east moorage mv orders:tree/ orders:moved/ >/dev/null
