@@ -1,8 +1,11 @@
 package io.moorage.protocol;
 
+import com.google.common.collect.MapMaker;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -15,6 +18,12 @@ public final class NodeConnections {
     private static final List<Logger> GRPC_LOGS =
             List.of(Logger.getLogger("io.grpc"), Logger.getLogger("org.apache.ratis.thirdparty.io.grpc"));
 
+    private static final long RENEW_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** When each channel that is down was first seen so, by System.nanoTime(). */
+    private static final Map<ManagedChannel, Long> DOWN_SINCE =
+            new MapMaker().weakKeys().makeMap();
+
     private NodeConnections() {}
 
     /** Stops gRPC from logging a stack trace at each attempt to resolve the name of a pod that is away. */
@@ -24,11 +33,21 @@ public final class NodeConnections {
 
     /**
      * Reconnects at once if a connection is down. gRPC itself waits for up to 2 min after a node was away for long
-     * (github.com/grpc/grpc, doc/connection-backoff.md).
+     * (github.com/grpc/grpc, doc/connection-backoff.md). A channel that has been down for 10 s starts anew, because it may be
+     * stuck: {@code docs/upstream/grpc-channel-stays-down.md}.
      */
     public static void reconnect(ManagedChannel channel) {
-        if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+        reconnect(channel, System.nanoTime());
+    }
+
+    static void reconnect(ManagedChannel channel, long nowNanos) {
+        if (channel.getState(false) != ConnectivityState.TRANSIENT_FAILURE) {
+            DOWN_SINCE.remove(channel);
+        } else if (nowNanos - DOWN_SINCE.computeIfAbsent(channel, down -> nowNanos) < RENEW_AFTER_NANOS) {
             channel.resetConnectBackoff();
+        } else {
+            DOWN_SINCE.remove(channel);
+            channel.enterIdle();
         }
     }
 }
