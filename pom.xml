@@ -85,15 +85,15 @@
     <!-- The last one that runs on a JDK 17. -->
     <errorprone.version>2.42.0</errorprone.version>
     <grpc.version>1.83.1</grpc.version>
-    <!-- The one that this grpc-netty is built with. -->
-    <netty.version>4.2.15.Final</netty.version>
+    <!-- The newest of the minor version that this grpc-netty is built with, for its security fixes. -->
+    <netty.version>4.2.21.Final</netty.version>
     <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <nullaway.version>0.14.4</nullaway.version>
     <guava.version>33.6.0-jre</guava.version>
     <hash4j.version>0.31.0</hash4j.version>
-    <httpclient5.version>5.5.1</httpclient5.version>
+    <httpclient5.version>5.6.5</httpclient5.version>
     <!-- The one that this httpclient5 is built with. -->
-    <httpcore5.version>5.3.6</httpcore5.version>
+    <httpcore5.version>5.4.4</httpcore5.version>
     <jackson.version>2.22.4</jackson.version>
     <javalin.version>7.2.3</javalin.version>
     <jna.version>5.18.1</jna.version>
