@@ -1,6 +1,6 @@
 <configuration>
   <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
-    <encoder class="ch.qos.logback.classic.encoder.JsonEncoder">
+    <encoder class="io.moorage.operator.BoundedJsonEncoder">
       <withFormattedMessage>true</withFormattedMessage>
       <withMessage>false</withMessage>
       <withArguments>false</withArguments>
@@ -11,8 +11,8 @@
   </appender>
   <logger name="io.grpc" level="ERROR"/>
   <logger name="io.fabric8.kubernetes.client.dsl.internal.VersionUsageUtils" level="ERROR"/>
-  <!-- Warns for every request that the JDK sets Content-Length itself. -->
-  <logger name="com.azure.core.http.jdk.httpclient" level="ERROR"/>
+  <!-- Its debug log has URLs, and so SAS tokens. -->
+  <logger name="org.apache.hc" level="INFO"/>
   <!-- Logs every refusal that it throws, also the expected ones under a retention policy. -->
   <logger name="com.azure.storage.blob.specialized.BlobClientBase" level="OFF"/>
   <root level="${LOG_LEVEL:-INFO}">

@@ -1,13 +1,13 @@
 <configuration>
   <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z',UTC} %-5level [%thread] %logger{20} %replace(%X{resource.kind}/%X{resource.namespace}/%X{resource.name} ){'^// ', ''}%msg%n</pattern>
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z',UTC} %-5level [%thread] %logger{20} %replace(%X{resource.kind}/%X{resource.namespace}/%X{resource.name} ){'^// ', ''}%.-4096msg%n%.-32768ex</pattern>
     </encoder>
   </appender>
   <logger name="io.grpc" level="ERROR"/>
   <logger name="io.fabric8.kubernetes.client.dsl.internal.VersionUsageUtils" level="ERROR"/>
-  <!-- Warns for every request that the JDK sets Content-Length itself. -->
-  <logger name="com.azure.core.http.jdk.httpclient" level="ERROR"/>
+  <!-- Its debug log has URLs, and so SAS tokens. -->
+  <logger name="org.apache.hc" level="INFO"/>
   <!-- Logs every refusal that it throws, also the expected ones under a retention policy. -->
   <logger name="com.azure.storage.blob.specialized.BlobClientBase" level="OFF"/>
   <root level="${LOG_LEVEL:-INFO}">
