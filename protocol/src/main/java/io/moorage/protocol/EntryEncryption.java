@@ -36,6 +36,28 @@ public final class EntryEncryption {
                 .orElse("");
     }
 
+    /** Returns the attribute of an entry whose extents a key of the cluster protects. */
+    public static MetadataItem attribute(boolean isKms, String keyName, long size) {
+        return MetadataItem.newBuilder()
+                .setName(ATTRIBUTE)
+                .setValue((isKms ? "KMS;" : "CLUSTER;") + keyName + ";;" + size)
+                .build();
+    }
+
+    /** Whether new bytes of a volume need a key of the cluster. The key of an encrypted volume satisfies a default that names none. */
+    public static boolean isRequired(io.moorage.protocol.v1.VolumeSpec spec) {
+        return spec.hasDefaultEncryption()
+                && (spec.getForm().getKeyGeneration() == 0
+                        || !spec.getDefaultEncryption().getKeyName().isEmpty());
+    }
+
+    /** Whether a file may have bytes that S3's encryption does not protect. */
+    public static boolean hasPlainBytes(Entry entry) {
+        return entry.getSize() > 0
+                && find(entry.getAttributesList()).isEmpty()
+                && !FileModes.isLinkTarget(entry.getPosix(), entry.getSize());
+    }
+
     public static boolean isSealed(List<MetadataItem> attributes) {
         return find(attributes).isPresent() && keyName(attributes).isEmpty();
     }

@@ -31,6 +31,11 @@ public final class FileModes {
 
     private FileModes() {}
 
+    /** Whether the content of an entry is the target of a symbolic link. Like a name, it is stored inline and plain. */
+    public static boolean isLinkTarget(PosixFields fields, long length) {
+        return type(fields) == LINK && length >= 0 && length <= MAX_LINK_BYTES;
+    }
+
     /** Returns the mode and owner of a new file. A directory with the bit setgid passes on its group, and to directories also the bit. */
     public static PosixFields.Builder created(CreateCall create, PosixFields directory) {
         boolean inheritsGroup = (directory.getMode() & SETGID) != 0;

@@ -31,6 +31,9 @@ public final class StoreLimits {
     /** The first store format in which a group stores its redundancy, and can be striped. */
     public static final int REDUNDANCY_FORMAT = 14;
 
+    /** The first store format in which a group applies default retention and encryption, all of the quota of entries, and shares of leases. */
+    public static final int RULES_FORMAT = 15;
+
     /** Fits a bucket name and an S3 key of 1024 bytes, and the longer keys of uploads under way. */
     public static final int MAX_KEY_BYTES = 1280;
 
@@ -66,6 +69,10 @@ public final class StoreLimits {
     public static final int MAX_RELEASED_EXTENTS = 10_000;
     public static final int MAX_METADATA_BYTES = 8 * 1024;
     public static final int MAX_ATTRIBUTE_BYTES = 16 * 1024;
+
+    /** Names the attribute with the access control list of an S3 object. */
+    public static final String ACL_ATTRIBUTE = "s3.acl";
+
     public static final int MAX_CONTENT_TYPE_BYTES = 255;
     public static final int MAX_DIGESTS = 8;
 
@@ -73,6 +80,12 @@ public final class StoreLimits {
     public static final int MAX_TREE_ENTRIES = 100_000;
 
     public static final int MAX_DELETE_TREE = 10_000;
+
+    /** Has a hidden directory for each multipart upload. */
+    public static final String UPLOADS = "\u0001s3/uploads/";
+
+    /** Name of the entry that begins an upload, in its directory. */
+    public static final String UPLOAD_RECORD = "upload";
 
     /** Parts of a multipart upload. */
     public static final int MAX_PARTS = 10_000;
@@ -121,7 +134,7 @@ public final class StoreLimits {
     public static final long MIN_LEASE_MS = 1000;
     public static final long MAX_LEASE_MS = 24L * 3600 * 1000;
 
-    /** Leases of a group. */
+    /** Leases of a group, as a {@link SharedLimit}. */
     public static final int MAX_LEASES = 100_000;
 
     /** Keys attached to one lease. They are deleted in one log entry. */
@@ -152,7 +165,7 @@ public final class StoreLimits {
     /** Files that one deferred change writes. Their ranges must fit into the lower half of {@link #INLINE_IDS}. */
     public static final int MAX_DEFERRED_WRITES = 24;
 
-    /** Exclusive mounts of a volume. */
+    /** Exclusive mounts of a volume, as a {@link SharedLimit}. */
     public static final int MAX_EXCLUSIONS = 1000;
 
     /** Extents that one command compacts. */

@@ -131,6 +131,9 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                     "it is encrypted now, and stores nothing for other volumes; repeat the upload");
         }
         checkNotRestoring(group, request.getCommand());
+        if (raft.isLeader(group)) {
+            raft.replica(group).store().checkEncrypted(request.getCommand());
+        }
         // Only the leader checks its disk: other members answer NOT_LEADER.
         if (takesSpace(request.getCommand()) && raft.isLeader(group)) {
             if (bringsData(request.getCommand())) {

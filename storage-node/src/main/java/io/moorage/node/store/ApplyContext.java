@@ -53,6 +53,9 @@ final class ApplyContext {
     /** The time of the step of an exclusive mount that is being applied; else 0. */
     long deferredTimeMs;
 
+    /** The keys that the present call of a mount has named and changed, for the audit log. */
+    final List<String> mountedKeys = new ArrayList<>();
+
     boolean hasNewRedundancy;
 
     private final long term;
@@ -138,6 +141,7 @@ final class ApplyContext {
     void beginCommand(int ordinal) {
         version = Versions.of(index + indexOffset, ordinal);
         deferredTimeMs = 0;
+        mountedKeys.clear();
     }
 
     /** Makes the versions of all log entries greater than one of another group, from the present command on. */
@@ -155,6 +159,10 @@ final class ApplyContext {
         }
         largeRestore.checkAllowed(command);
         exclusions.check(command);
+        VolumeState named = volumes.byId(command.getVolumeId());
+        if (named != null && DefaultEncryption.applies(named, format)) {
+            DefaultEncryption.check(named.spec.getName(), command);
+        }
         tree.beginCommand(command);
         Result.Builder result = Result.newBuilder();
         switch (command.getOperationCase()) {

@@ -10,6 +10,7 @@ import io.moorage.protocol.v1.ContinueClone;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.StartClone;
@@ -35,7 +36,8 @@ import java.util.Optional;
  *   <li>Otherwise the clone has nothing of it, and an {@link EntryOverlay} shows the source's entry.
  * </ul>
  *
- * <p>Entries keep their versions, times, metadata and attributes, and lose their locks. Noncurrent versions and hidden keys are not
+ * <p>Entries keep their versions, times, metadata and attributes, and trade their locks for the clone's default retention.
+ * Noncurrent versions and hidden keys are not
  * copied. Neither are keys with a lease, which would never end in the clone.
  */
 final class CloneOperations {
@@ -82,8 +84,15 @@ final class CloneOperations {
                     .checkQuota(progress.getEntriesLeft(), progress.getBytesLeft());
             progress.setVersioned(start.getSpec().getVersioning() == VersioningState.VERSIONING_STATE_ENABLED);
         }
+        ObjectLock lock = ObjectLocks.defaultLock(start.getSpec(), context.timeMs, context.format());
+        if (lock.getRetainUntilMs() != 0) {
+            progress.setLock(lock);
+        }
         VolumeState clone = context.volumes.create(context, start.getSpec(), progress.build());
         pins.pinSourceOf(clone);
+        if (source.entriesForClients() > 0 || start.getVersion() != 0) {
+            clone.addLock(lock);
+        }
         context.treeBuild.inherit(clone, source);
         if (clone.isUsableClone) {
             clone.entries = progress.getEntriesLeft();
@@ -177,17 +186,19 @@ final class CloneOperations {
             boolean versioned = clone.isUsableClone
                     ? clone.cloning.getVersioned()
                     : clone.versioning(part.key, context.format()) == VersioningState.VERSIONING_STATE_ENABLED;
-            add(clone, part.key, cloned(part.entry, versioned));
+            add(clone, part.key, cloned(part.entry, versioned, clone.cloning.getLock()));
         }
     }
 
     /** Returns what an entry of the source is in a clone. */
-    static Entry cloned(Entry original, boolean versioned) {
-        return original.toBuilder()
-                .setVersioned(versioned)
-                .clearCurrentSince()
-                .clearLock()
-                .build();
+    static Entry cloned(Entry original, boolean versioned, ObjectLock lock) {
+        return ObjectLocks.orDefault(
+                original.toBuilder()
+                        .setVersioned(versioned)
+                        .clearCurrentSince()
+                        .clearLock()
+                        .build(),
+                lock);
     }
 
     /** Writes no change record and no history, because the entry has been in the clone from its start. */

@@ -44,6 +44,7 @@ final class ComposeOperation {
         long size = parts.stream().mapToLong(Entry::getSize).sum();
         long freed = present.values().stream().mapToLong(Entry::getSize).sum();
         checkBounds(compose, parts, size);
+        entries.entryQuota(volume).write(key, old).check();
         volume.checkQuota(old == null && !Keys.isHidden(key) ? 1 : 0, entries.growth(volume, key, old, size) - freed);
         entries.checkReplaceable(volume, key, compose.getKey(), old);
         context.tree.checkPlace(volume, compose.getKey(), old);
@@ -60,6 +61,7 @@ final class ComposeOperation {
         if (compose.hasPosix()) {
             entry.setPosix(compose.getPosix());
         }
+        DefaultEncryption.mark(volume, context.format(), entry, parts);
         parts.forEach(part -> entry.addAllExtents(part.getExtentsList()));
         deleteParts(volume, compose, present);
         Entry stored = entries.replace(volume, key, old, entry.build(), Cause.PUT);

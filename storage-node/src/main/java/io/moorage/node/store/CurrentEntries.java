@@ -11,7 +11,7 @@ import java.util.Arrays;
 
 /**
  * Replaces and deletes the current entry of a key. Every change of an entry goes through here, which keeps all that depends on it
- * in step: counters of the volume, references to extents, leases, the change feed, and up to two copies of the old entry.
+ * in step: the default retention, counters of the volume, references to extents, leases, the change feed, and up to two copies of the old entry.
  *
  * <ul>
  *   <li>While a pin (a snapshot or a reader) or the history window protects the old entry, a {@link HistoryRecord} keeps it.
@@ -117,7 +117,12 @@ final class CurrentEntries {
 
     /** @throws io.moorage.node.store.command.Refusal QUOTA_EXCEEDED if an entry of this size does not fit into the volume */
     void checkQuota(VolumeState volume, byte[] key, Entry old, long size) {
+        entryQuota(volume).write(key, old).check();
         volume.checkQuota(old == null && !Keys.isHidden(key) ? 1 : 0, growth(volume, key, old, size));
+    }
+
+    EntryQuota entryQuota(VolumeState volume) {
+        return new EntryQuota(context, noncurrent, volume);
     }
 
     /**
@@ -166,7 +171,7 @@ final class CurrentEntries {
         if (now != null) {
             boolean unchanged =
                     now.getVersioned() == enabled && now.getCurrentSince() == 0 && now.getReplacedAtMs() == 0;
-            Entry folded = context.pages.fold(volume, now);
+            Entry folded = context.pages.fold(volume, enabled ? withDefaultRetention(volume, now) : now);
             Entry stored = unchanged
                     ? folded
                     : folded.toBuilder()
@@ -193,6 +198,10 @@ final class CurrentEntries {
                 .build();
         noncurrent.add(volume, key, marker);
         return marker;
+    }
+
+    private Entry withDefaultRetention(VolumeState volume, Entry entry) {
+        return ObjectLocks.orDefault(entry, ObjectLocks.defaultLock(volume.spec, context.timeMs, context.format()));
     }
 
     /** Changes attributes or the lock of the current entry, which keeps its version. Snapshots keep showing the old ones. */

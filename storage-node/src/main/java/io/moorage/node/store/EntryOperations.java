@@ -23,6 +23,7 @@ import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.JoinExtents;
 import io.moorage.protocol.v1.MakeDirectory;
 import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.RemoveDirectory;
 import java.util.List;
@@ -67,6 +68,7 @@ final class EntryOperations {
         if (put.hasPosix()) {
             entry.setPosix(put.getPosix());
         }
+        DefaultEncryption.mark(volume, context.format(), entry, put.getContent());
         addContent(volume, put.getContent(), Keys.isHidden(key), entry);
         Entry stored = entries.replace(volume, key, old, entry.build(), Cause.PUT);
         return change.setEntry(CurrentEntries.describe(put.getKey(), stored)).build();
@@ -76,7 +78,7 @@ final class EntryOperations {
         byte[] key = KeyRules.file(append.getKey(), context.hidden);
         checkUpload(volume, append.getContent());
         Entry old = context.currentEntry(volume.id, key);
-        Preconditions.check(append.getPrecondition(), append.getKey(), old);
+        Preconditions.check(conditionOf(append, old), append.getKey(), old);
         if (context.format() >= EntryEncryption.FORMAT) {
             Preconditions.checkAttribute(append.getPrecondition(), append.getKey(), old);
         }
@@ -120,8 +122,22 @@ final class EntryOperations {
             }
         }
         entry.setVersion(context.version).setModifiedAtMs(context.timeMs).setSize(size);
+        if (old == null || old.getSize() == 0) {
+            DefaultEncryption.mark(volume, context.format(), entry, append.getContent());
+        }
         Entry stored = entries.replace(volume, key, old, entry.build(), Cause.APPENDED);
         return changed(append.getKey(), old, stored);
+    }
+
+    /** An append expects a file without encryption also if another one has just given the file the same default. */
+    private Precondition conditionOf(Append append, Entry old) {
+        Precondition condition = append.getPrecondition();
+        return context.format() >= StoreLimits.RULES_FORMAT
+                        && old != null
+                        && condition.getLacksAttribute().equals(EntryEncryption.ATTRIBUTE)
+                        && DefaultEncryption.fits(old, append.getContent())
+                ? condition.toBuilder().clearLacksAttribute().build()
+                : condition;
     }
 
     /** Replaces extents by others with the same bytes, which does not count as a change of the entry. */
@@ -189,6 +205,7 @@ final class EntryOperations {
         Entry old = context.currentEntry(volume.id, key);
         Preconditions.check(delete.getPrecondition(), delete.getKey(), old);
         entries.checkReplaceable(volume, key, delete.getKey(), old);
+        entries.entryQuota(volume).delete(key, old).check();
         EntryChange.Builder change = EntryChange.newBuilder().setReplaced(old != null);
         if (old != null && delete.getReturnPrevious()) {
             describePrevious(volume, old, change);

@@ -105,7 +105,7 @@ final class EntryOverlay implements KeyValueReader {
         }
         return original.getLeaseId() != 0 || records.get(Family.HEAD, Keys.taken(volume, key)) != null
                 ? null
-                : CloneOperations.cloned(original, clone.getVersioned());
+                : CloneOperations.cloned(original, clone.getVersioned(), clone.getLock());
     }
 
     /** Returns the first record of the source that may be inherited. A clone inherits no hidden keys. */

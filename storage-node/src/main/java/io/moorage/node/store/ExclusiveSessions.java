@@ -5,6 +5,7 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.MountErrors;
+import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.BatchCall;
 import io.moorage.protocol.v1.DeferredChange;
@@ -18,6 +19,7 @@ import io.moorage.protocol.v1.MountInfo;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.OpenExclusiveCall;
+import java.util.Collection;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
@@ -61,14 +63,14 @@ final class ExclusiveSessions {
                     "volume '" + volume.spec.getName()
                             + "' has files under a legal hold or retention; use a mount that is not exclusive");
         }
-        if (context.leases.exclusive(volume.id).size() >= StoreLimits.MAX_EXCLUSIONS) {
+        if (!hasRoom(volume, command.getUser())) {
             throw new MountRefusal(
                     MountError.MOUNT_ERROR_QUOTA,
                     "the volume has " + StoreLimits.MAX_EXCLUSIONS
                             + " exclusive mounts; unmount some, or use another volume");
         }
         long session = context.leases
-                .grant(context, volume, call.getTtlMs(), command.getHolder())
+                .grant(context, volume, call.getTtlMs(), command.getHolder(), command.getUser())
                 .getLease()
                 .getId();
         Exclusion.Builder exclusion = Exclusion.newBuilder()
@@ -76,6 +78,18 @@ final class ExclusiveSessions {
                 .setHolderName(call.getHolderName())
                 .setSinceMs(context.timeMs);
         return store(volume, session, exclusion).setInfo(MountInfo.newBuilder().setSession(session));
+    }
+
+    private boolean hasRoom(VolumeState volume, String user) {
+        Collection<Lease> all = context.leases.exclusive(volume.id).values();
+        return context.format() < StoreLimits.RULES_FORMAT
+                ? all.size() < StoreLimits.MAX_EXCLUSIONS
+                : SharedLimit.admits(
+                        StoreLimits.MAX_EXCLUSIONS,
+                        all.size(),
+                        all.stream()
+                                .filter(session -> session.getUser().equals(user))
+                                .count());
     }
 
     /** Returns an exclusive session for an administrator. */

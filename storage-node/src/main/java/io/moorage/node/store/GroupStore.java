@@ -63,7 +63,7 @@ public final class GroupStore implements AutoCloseable {
     public static final int FIRST_FORMAT = 2;
 
     /** The newest format that this build supports. */
-    public static final int NEWEST_FORMAT = 14;
+    public static final int NEWEST_FORMAT = 15;
 
     /** Hashes of this many log entries are kept for comparison with the leader's. */
     private static final int MAX_RECENT_HASHES = 1024;
@@ -342,6 +342,18 @@ public final class GroupStore implements AutoCloseable {
     public void checkHasNotLeft(Command command) {
         if (!command.hasEmigrate()) {
             volumes.checkHasNotLeft(command.getVolumeId());
+        }
+    }
+
+    /**
+     * Keeps plain bytes for a volume with a default encryption out of the log, which is on the disks too.
+     *
+     * @throws Refusal as applying the command would
+     */
+    public void checkEncrypted(Command command) {
+        String name = volumes.encrypting.get(command.getVolumeId());
+        if (name != null && format >= StoreLimits.RULES_FORMAT) {
+            DefaultEncryption.check(name, command);
         }
     }
 

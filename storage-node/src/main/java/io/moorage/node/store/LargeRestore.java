@@ -114,7 +114,11 @@ final class LargeRestore {
             end(volume, Phase.PHASE_DONE);
             return;
         }
-        RestoreOperation.checkQuota(volume, total.getAdded() - total.getRemoved(), total.getGrowthBytes());
+        operation.checkQuota(
+                volume,
+                total.getPath(),
+                new RestoreOperation.Effect(
+                        total.getAdded(), total.getChanged(), total.getRemoved(), total.getGrowthBytes()));
         pins.snapshotBeforeCommand(volume, total.getUndoSnapshot());
         volume.restore = total.toBuilder()
                 .setPhase(Phase.PHASE_WRITING)

@@ -1,5 +1,7 @@
 package io.moorage.node.store;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
@@ -9,6 +11,7 @@ import io.moorage.node.store.ChangeFeedWriter.Cause;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
@@ -53,6 +56,9 @@ final class Leases {
 
     private final Map<Id, Lease> leases = new HashMap<>();
     private final TreeSet<Due> due = new TreeSet<>();
+    /** How many leases each user has. Only looked up. */
+    private final Multiset<String> users = HashMultiset.create();
+
     /** The exclusive sessions by volume and held directory. */
     private final Map<Long, NavigableMap<String, Lease>> exclusive = new HashMap<>();
 
@@ -145,12 +151,15 @@ final class Leases {
     }
 
     LeaseResult grant(ApplyContext context, VolumeState volume, GrantLease grant) {
-        return grant(context, volume, grant.getTtlMs(), ByteString.EMPTY);
+        return grant(context, volume, grant.getTtlMs(), ByteString.EMPTY, grant.getUser());
     }
 
     /** @param holder empty, unless the lease is the session of a mount */
-    LeaseResult grant(ApplyContext context, VolumeState volume, long ttlMs, ByteString holder) {
-        if (leases.size() >= StoreLimits.MAX_LEASES) {
+    LeaseResult grant(ApplyContext context, VolumeState volume, long ttlMs, ByteString holder, String user) {
+        boolean hasShares = context.format() >= StoreLimits.RULES_FORMAT;
+        if (hasShares
+                ? !SharedLimit.admits(StoreLimits.MAX_LEASES, leases.size(), users.count(user))
+                : leases.size() >= StoreLimits.MAX_LEASES) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_QUOTA_EXCEEDED,
                     "there are " + leases.size() + " leases in this group, and no more are allowed: attach more"
@@ -161,6 +170,7 @@ final class Leases {
                 .setTtlMs(ttlMs)
                 .setExpiresAtMs(context.leaseMs + ttlMs)
                 .setHolder(holder)
+                .setUser(hasShares ? user : "")
                 .build();
         put(context.transaction, volume.id, lease);
         return result(context, lease, 0);
@@ -304,6 +314,7 @@ final class Leases {
 
     private void add(long volume, Lease lease) {
         leases.put(new Id(volume, lease.getId()), lease);
+        users.add(lease.getUser());
         due.add(new Due(lease.getExpiresAtMs(), volume, lease.getId()));
         if (lease.hasExclusion()) {
             exclusive
@@ -315,6 +326,7 @@ final class Leases {
     private void remove(long volume, long id) {
         Lease known = leases.remove(new Id(volume, id));
         if (known != null) {
+            users.remove(known.getUser());
             due.remove(new Due(known.getExpiresAtMs(), volume, id));
             if (known.hasExclusion()) {
                 exclusive.get(volume).remove(known.getExclusion().getRoot());

@@ -23,6 +23,7 @@ import io.moorage.protocol.v1.MoveCall;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.RemoveCall;
 import io.moorage.protocol.v1.Rename;
+import java.util.Collections;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
@@ -73,7 +74,7 @@ final class MountNames {
         }
         response.setFile(files.describe(
                 new Found(key, entries.replace(volume, Keys.utf8(key), null, entry.build(), Cause.PUT))));
-        describeParents(directory, directory);
+        finish(directory, directory, key);
     }
 
     void createUnnamed(CreateCall create) {
@@ -140,7 +141,7 @@ final class MountNames {
         // The other site need not be sent the bytes of a copy.
         Cause cause = file.isUnlinked() ? Cause.PUT : Cause.copiedFrom(file.storedKey());
         entries.replace(volume, Keys.utf8(key), null, name.build(), cause);
-        describeParents(directory, directory);
+        finish(directory, directory, key);
         response.setFile(describe(key));
     }
 
@@ -196,7 +197,7 @@ final class MountNames {
         } else {
             entries.replace(volume, file.storedKey(), file.entry(), null, Cause.DELETED);
         }
-        describeParents(directory, directory);
+        finish(directory, directory, file.key());
         describeRest(file).ifPresent(response::setFile);
     }
 
@@ -300,7 +301,7 @@ final class MountNames {
                     target == null || isKept ? null : target.entry());
         }
         MountedFile.Builder moved = noteMove(key);
-        describeParents(from, to);
+        finish(from, to, source.key(), key);
         response.setFile(HardLinks.tagOf(source.entry()) == 0 ? moved : describe(key));
         if (target != null) {
             describeRest(target).ifPresent(response::addFiles);
@@ -334,7 +335,7 @@ final class MountNames {
         trees.exchange(volume, first.key(), firstKey, second.key(), secondKey);
         noteMove(firstKey);
         noteMove(secondKey);
-        describeParents(firstDirectory, secondDirectory);
+        finish(firstDirectory, secondDirectory, first.key(), second.key());
         response.setFile(describe(firstKey)).addFiles(describe(secondKey));
     }
 
@@ -384,7 +385,9 @@ final class MountNames {
         }
     }
 
-    private void describeParents(Found one, Found other) {
+    /** Describes the directories whose names have changed, and notes the keys. */
+    private void finish(Found one, Found other, String... keys) {
+        Collections.addAll(context.mountedKeys, keys);
         context.tree.settle();
         context.links.settle();
         LongStream.of(one.id(), other.id())

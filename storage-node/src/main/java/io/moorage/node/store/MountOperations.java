@@ -3,6 +3,7 @@ package io.moorage.node.store;
 import io.moorage.node.store.MountedFiles.Found;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CopyCall;
 import io.moorage.protocol.v1.Lease;
@@ -56,7 +57,11 @@ final class MountOperations {
         MountedFiles.checkMountable(volume.spec, volume.tree != null && !volume.tree.getBuilding());
         long changesBefore = context.transaction.changes();
         try {
-            return new Call(volume, command).run().build();
+            MountResponse.Builder response = new Call(volume, command).run();
+            if (context.format() >= StoreLimits.RULES_FORMAT) {
+                response.addAllChangedKeys(context.mountedKeys);
+            }
+            return response.build();
         } catch (MountRefusal refusal) {
             Invariant.check(context.transaction.changes() == changesBefore, "a mount was refused after a change");
             return refusal.toResponse().build();
@@ -91,7 +96,12 @@ final class MountOperations {
             if (call.hasOpenSession()) {
                 checkWritable();
                 Lease lease = context.leases
-                        .grant(context, volume, call.getOpenSession().getTtlMs(), command.getHolder())
+                        .grant(
+                                context,
+                                volume,
+                                call.getOpenSession().getTtlMs(),
+                                command.getHolder(),
+                                command.getUser())
                         .getLease();
                 return response.setInfo(MountInfo.newBuilder().setSession(lease.getId()));
             }
@@ -188,6 +198,9 @@ final class MountOperations {
 
         private void apply(RangeWrites.Plan plan) {
             Found written = new Found(plan.file().key(), plan.change().get());
+            if (!written.isUnlinked()) {
+                context.mountedKeys.add(written.key());
+            }
             response.setFile(files.describe(written)
                     .setPreviousVersion(HardLinks.fileVersion(plan.file().entry())));
         }

@@ -6,6 +6,7 @@ import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.VersionSelector;
 import java.nio.ByteBuffer;
 
@@ -59,6 +60,18 @@ final class NoncurrentVersions {
 
     Entry newest(VolumeState volume, byte[] key) {
         return newest(context.transaction, volume.id, key);
+    }
+
+    /** Whether a key without a current entry gets one if this version is removed. */
+    boolean isRevivedWithout(VolumeState volume, byte[] key, Entry removed) {
+        try (Cursor cursor = context.transaction.range(
+                Family.VERSIONS, Keys.version(volume.id, key, -1L), Keys.nullVersion(volume.id, key))) {
+            if (cursor.valid() && ApplyContext.parseEntry(cursor.value()).getVersion() == removed.getVersion()) {
+                cursor.next();
+            }
+            return cursor.valid()
+                    && ApplyContext.parseEntry(cursor.value()).getKind() != EntryKind.ENTRY_KIND_DELETE_MARKER;
+        }
     }
 
     /**

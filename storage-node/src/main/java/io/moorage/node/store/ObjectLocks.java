@@ -2,11 +2,16 @@ package io.moorage.node.store;
 
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Retention;
 import io.moorage.protocol.v1.RetentionMode;
+import io.moorage.protocol.v1.RetentionRule;
+import io.moorage.protocol.v1.VersioningState;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Enforces S3 Object Lock: legal holds and retention periods that forbid to delete a version permanently
@@ -14,6 +19,28 @@ import io.moorage.protocol.v1.RetentionMode;
  */
 final class ObjectLocks {
     private ObjectLocks() {}
+
+    /** Returns the lock that a volume's default retention gives a version now; the default instance if there is none. */
+    static ObjectLock defaultLock(io.moorage.protocol.v1.VolumeSpec spec, long nowMs, int format) {
+        RetentionRule rule = spec.getDefaultRetention();
+        return format < StoreLimits.RULES_FORMAT
+                        || rule.getDays() <= 0
+                        || spec.getVersioning() != VersioningState.VERSIONING_STATE_ENABLED
+                ? ObjectLock.getDefaultInstance()
+                : ObjectLock.newBuilder()
+                        .setModeValue(rule.getModeValue())
+                        .setRetainUntilMs(nowMs + TimeUnit.DAYS.toMillis(rule.getDays()))
+                        .build();
+    }
+
+    /** Gives a file the retention of a lock, unless it has one. Directories have no content to protect. */
+    static Entry orDefault(Entry entry, ObjectLock lock) {
+        return lock.getRetainUntilMs() == 0
+                        || entry.getKind() != EntryKind.ENTRY_KIND_FILE
+                        || entry.getLock().getRetainUntilMs() != 0
+                ? entry
+                : entry.toBuilder().mergeLock(lock).build();
+    }
 
     /** @throws Refusal LOCKED if a legal hold, or a retention that is not bypassed, forbids to delete this version */
     static void checkRemovable(String key, Entry entry, long nowMs, boolean bypassGovernance) {

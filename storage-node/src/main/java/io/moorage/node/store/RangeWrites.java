@@ -87,7 +87,9 @@ final class RangeWrites {
         MountedFiles.checkRegular(source);
         MountedFiles.checkRegular(target);
         if (!EntryEncryption.keyName(source.entry().getAttributesList())
-                .equals(EntryEncryption.keyName(target.entry().getAttributesList()))) {
+                        .equals(EntryEncryption.keyName(target.entry().getAttributesList()))
+                || (DefaultEncryption.applies(volume, context.format())
+                        && EntryEncryption.hasPlainBytes(source.entry()))) {
             throw new MountRefusal(MountError.MOUNT_ERROR_NOT_SHAREABLE, "the files are encrypted differently");
         }
         long from = copy.getFromOffset();
@@ -146,9 +148,12 @@ final class RangeWrites {
         List<Extent> base = kept < old.getSize() ? ExtentLists.cut(opened, 0, kept) : opened;
         Supplier<List<Extent>> arranged = splice.arrange(fresh -> overwrite(base, size, ranges, fresh));
         return new Plan(file, growth, () -> {
-            Entry stored = replace(volume, file, next.setSize(size), arranged.get(), splice);
+            Content allBytes = ExtentLists.allocatedBytes(base) == 0 ? splice.content : Content.getDefaultInstance();
+            DefaultEncryption.mark(volume, context.format(), next.setSize(size), allBytes);
+            Entry stored = replace(volume, file, next, arranged.get(), splice);
             for (Found other : others) {
                 Entry.Builder name = follow(other, write, stored).setSize(size);
+                DefaultEncryption.mark(volume, context.format(), name, allBytes);
                 setBytes(name, stored.getExtentsList());
                 entries.replaceKeepingReferences(volume, other.storedKey(), other.entry(), name.build(), Cause.PUT);
                 entries.references().exchange(volume, other.entry().getExtentsList(), stored.getExtentsList());
@@ -370,8 +375,10 @@ final class RangeWrites {
                 context.checkUploadAge(content.getStored().getOpenedAtMs());
                 entries.references().chunks().check(volume, content.getStored().getExtentsList());
             }
-            if ((content.hasStored() || content.hasInline())
-                    && !keyName.equals(EntryEncryption.keyName(old.getAttributesList()))) {
+            boolean fits = context.format() >= StoreLimits.RULES_FORMAT
+                    ? DefaultEncryption.fits(old, content)
+                    : keyName.equals(EntryEncryption.keyName(old.getAttributesList()));
+            if ((content.hasStored() || content.hasInline()) && !fits) {
                 throw Refusal.of(
                         ErrorCode.ERROR_CODE_CONFLICT,
                         "the file has got another encryption meanwhile; send the bytes again");

@@ -61,7 +61,7 @@ final class RestoreOperation {
                             + " MiB of metadata; restore a smaller directory, or restore in steps");
         }
         Effect effect = check(volume, page.keys());
-        checkQuota(volume, effect.added - effect.removed, effect.growthBytes);
+        checkQuota(volume, restore.getPath(), effect);
         RestoreResult.Builder result = RestoreResult.newBuilder()
                 .setAdded(effect.added)
                 .setChanged(effect.changed)
@@ -116,10 +116,14 @@ final class RestoreOperation {
     }
 
     /** @throws Refusal QUOTA_EXCEEDED */
-    static void checkQuota(VolumeState volume, long moreEntries, long moreBytes) {
+    void checkQuota(VolumeState volume, String path, Effect effect) {
         // A quota must not block the promotion of a standby.
         if (volume.replication.getFence() == 0) {
-            volume.checkQuota(moreEntries, moreBytes);
+            entries.entryQuota(volume)
+                    .restore(effect.added, effect.changed, effect.removed)
+                    .parentsOf(effect.added > 0 ? path : "")
+                    .check();
+            volume.checkQuota(effect.added - effect.removed, effect.growthBytes);
         }
     }
 

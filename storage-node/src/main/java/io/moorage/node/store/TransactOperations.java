@@ -129,6 +129,7 @@ final class TransactOperations {
         Map<String, Long> counters = new HashMap<>();
         Map<Long, Integer> attached = new HashMap<>();
         List<String> added = new ArrayList<>();
+        EntryQuota quota = entries.entryQuota(volume);
         long moreEntries = 0;
         long moreBytes = 0;
         for (KvOperation operation : operations) {
@@ -136,6 +137,7 @@ final class TransactOperations {
                 case PUT -> {
                     KvPut put = operation.getPut();
                     Entry old = context.currentEntry(volume.id, Keys.utf8(put.getKey()));
+                    quota.write(Keys.utf8(put.getKey()), old);
                     moreEntries += old == null ? 1 : 0;
                     moreBytes +=
                             growth(volume, put.getKey(), old, put.getValue().size());
@@ -149,12 +151,14 @@ final class TransactOperations {
                 case DELETE -> {
                     String key = operation.getDelete().getKey();
                     Entry old = context.currentEntry(volume.id, Keys.utf8(key));
+                    quota.delete(Keys.utf8(key), old);
                     moreEntries -= old == null ? 0 : 1;
                     moreBytes += growth(volume, key, old, 0);
                 }
                 case INCREMENT -> {
                     KvIncrement increment = operation.getIncrement();
                     Entry old = context.currentEntry(volume.id, Keys.utf8(increment.getKey()));
+                    quota.write(Keys.utf8(increment.getKey()), old);
                     long number = sum(volume, increment, old);
                     counters.put(increment.getKey(), number);
                     if (old == null) {
@@ -171,6 +175,7 @@ final class TransactOperations {
                 default -> {}
             }
         }
+        quota.check();
         volume.checkQuota(moreEntries, moreBytes);
         context.tree.checkPlaces(volume, added);
         return counters;

@@ -4,6 +4,7 @@ import io.moorage.node.store.ChangeFeedWriter.Cause;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Copy;
 import io.moorage.protocol.v1.CopyAsOf;
@@ -68,6 +69,7 @@ final class TreeOperations {
             entries.checkReplaceable(volume, to, Keys.text(to), tree.replacedBy(to));
             growth += growth(volume, source.key, source.entry, to, tree.replacedBy(to));
         }
+        entries.entryQuota(volume).move(tree.sources.size(), rename.getTo()).check();
         volume.checkQuota(0, growth);
         for (KeyedEntry source : tree.sources) {
             byte[] to = moved(source.key, rename.getFrom(), rename.getTo());
@@ -91,6 +93,7 @@ final class TreeOperations {
             entries.checkReplaceable(volume, from, rename.getFrom(), source);
             entries.checkReplaceable(volume, to, rename.getTo(), target);
             context.tree.checkPlace(volume, rename.getTo(), target);
+            entries.entryQuota(volume).move(1, rename.getTo()).check();
             volume.checkQuota(0, growth(volume, from, source, to, target));
             stored = move(volume, from, source, to, target);
         }
@@ -161,6 +164,13 @@ final class TreeOperations {
 
     private TreeChange copyTree(VolumeState volume, Copy copy, long asOf) {
         Tree tree = tree(volume, copy.getFrom(), copy.getTo(), copy.getTarget(), asOf);
+        EntryQuota quota = entries.entryQuota(volume);
+        for (KeyedEntry source : tree.sources) {
+            byte[] to = moved(source.key, copy.getFrom(), copy.getTo());
+            quota.write(to, tree.replacedBy(to));
+        }
+        quota.check();
+        checkEncrypted(volume, tree.sources);
         volume.checkQuota(
                 KeyRules.isHidden(copy.getTo()) ? 0 : tree.sources.size(),
                 tree.sources.stream()
@@ -175,6 +185,18 @@ final class TreeOperations {
             store(volume, source.key, to, tree.replacedBy(to), copied(volume, source.entry, copy));
         }
         return TreeChange.newBuilder().setEntries(tree.sources.size()).build();
+    }
+
+    /** A client encrypts the copy of a single file itself. For a directory it could not do that atomically. */
+    private void checkEncrypted(VolumeState volume, List<KeyedEntry> sources) {
+        for (KeyedEntry source :
+                DefaultEncryption.applies(volume, context.format()) ? sources : List.<KeyedEntry>of()) {
+            if (EntryEncryption.hasPlainBytes(source.entry)) {
+                throw Refusal.invalid(KeyRules.show(Keys.text(source.key)) + " lacks the default encryption of volume '"
+                        + volume.spec.getName()
+                        + "', and the copy of a directory would share its bytes; copy the files one by one");
+            }
+        }
     }
 
     private TreeChange copyFile(VolumeState volume, Copy copy, long asOf) {
@@ -236,7 +258,14 @@ final class TreeOperations {
         }
         if (copy.getReplaceAttributes()) {
             entry.clearAttributes().addAllAttributes(copy.getAttributesList());
+        } else if (context.format() >= StoreLimits.RULES_FORMAT) {
+            // As in S3, the copy of a public object is private.
+            entry.clearAttributes()
+                    .addAllAttributes(source.getAttributesList().stream()
+                            .filter(item -> !item.getName().equals(StoreLimits.ACL_ATTRIBUTE))
+                            .toList());
         }
+        DefaultEncryption.mark(volume, context.format(), entry, List.of(source));
         if (copy.hasLock()) {
             entry.setLock(copy.getLock());
         }

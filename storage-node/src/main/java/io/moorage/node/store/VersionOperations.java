@@ -43,6 +43,9 @@ final class VersionOperations {
             return EntryChange.getDefaultInstance();
         }
         ObjectLocks.checkRemovable(delete.getKey(), doomed, context.timeMs, delete.getBypassGovernance());
+        if (current == null && entries.noncurrent().isRevivedWithout(volume, key, doomed)) {
+            entries.entryQuota(volume).add(-1).parentsOf(delete.getKey()).check();
+        }
         Entry now;
         if (current != null && doomed.getVersion() == current.getVersion()) {
             now = entries.removeCurrent(volume, key, current);

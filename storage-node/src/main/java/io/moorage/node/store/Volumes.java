@@ -8,6 +8,7 @@ import io.moorage.node.kv.Transaction;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.v1.CloneProgress;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.ErrorCode;
@@ -36,6 +37,9 @@ final class Volumes {
 
     /** Names of the volumes in which a {@link TreeBuild} can continue, by id. Read by other threads too. */
     volatile Map<Long, String> building = Map.of();
+
+    /** Names of the volumes whose spec requires a {@link DefaultEncryption}, by id. Read by other threads too. */
+    volatile Map<Long, String> encrypting = Map.of();
 
     /** The group to ask about a volume that is sealed, has left, or has not fully arrived. Such a volume is not in {@link #byId}. */
     private final Map<Long, ByteString> redirects = new TreeMap<>();
@@ -86,6 +90,7 @@ final class Volumes {
     void forget(VolumeState volume) {
         byId.remove(volume.id);
         building = with(building, volume, false);
+        encrypting = with(encrypting, volume, false);
         addEmigrant(volume.id, volume.migration.getTargetGroupId());
         byName.remove(volume.spec.getName());
     }
@@ -155,6 +160,7 @@ final class Volumes {
         copying = with(copying, volume, volume.isUsableClone);
         restoring = with(restoring, volume, volume.isBeingRestored());
         building = with(building, volume, volume.canBuildTree() && !volume.isSealed());
+        encrypting = with(encrypting, volume, EntryEncryption.isRequired(volume.spec) && !volume.isSealed());
     }
 
     private static Map<Long, String> with(Map<Long, String> names, VolumeState volume, boolean isIncluded) {
@@ -411,6 +417,7 @@ final class Volumes {
         copying = with(copying, volume, false);
         restoring = with(restoring, volume, false);
         building = with(building, volume, false);
+        encrypting = with(encrypting, volume, false);
         context.referenced.removeIf(extent -> extent.volumeId() == volume.id);
         context.released.removeIf(extent -> extent.volumeId() == volume.id);
         context.droppedVolumes.add(volume.id);

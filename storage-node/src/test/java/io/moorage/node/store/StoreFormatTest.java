@@ -57,7 +57,8 @@ class StoreFormatTest {
         "11, 3967670116821037554",
         "12, -336536798622373631",
         "13, 5450678180615720633",
-        "14, -2738479270229264077"
+        "14, -2738479270229264077",
+        "15, -6516412112799323688"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -77,7 +78,8 @@ class StoreFormatTest {
         "11, 171674308357749782",
         "12, 6213172658057832174",
         "13, 2591833201543641165",
-        "14, 2591833201543641165"
+        "14, 2591833201543641165",
+        "15, 8443927143530348734"
     })
     void mountableVolumesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 8; seed++) {
@@ -88,6 +90,15 @@ class StoreFormatTest {
             }
             hash = 31 * (31 * hash + simulation.group.hash)
                     + simulation.group.store.position().hash();
+        }
+        assertThat(hash).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"14, 8508791535315236311", "15, 1438553965898176371"})
+    void volumesWithRulesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
+        for (long seed = 1; seed <= 20; seed++) {
+            hash = 31 * hash + VolumeRulesTest.simulate(seed, storeFormat);
         }
         assertThat(hash).isEqualTo(expected);
     }

@@ -1,0 +1,95 @@
+package io.moorage.protocol;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Bounds something that users share, so that no user can lock out the others. Thread-safe.
+ *
+ * <p>Any user gets from the {@code limit}, so a user who is alone can take all of it. A reserve of a quarter as much lies beyond. A user
+ * gets from the reserve only while having less than the reserve has free. So the user who exhausted the limit gets none, and every other
+ * one leaves about half of what they found (the dynamic thresholds with which switches share packet buffers; Choudhury and Hahne, 1998).
+ */
+@NullMarked
+public final class SharedLimit {
+    private final int limit;
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition changed = lock.newCondition();
+    private final Deque<Object> waiters = new ArrayDeque<>();
+
+    /** Has only users who hold something. */
+    private final Map<String, Integer> takenByUser = new HashMap<>();
+
+    private int taken;
+
+    public SharedLimit(int limit) {
+        this.limit = limit;
+    }
+
+    /** Returns how much all users together can have. */
+    public static int withReserve(int limit) {
+        return limit + Math.max(1, limit / 4);
+    }
+
+    /** Whether a user who has {@code own} of a {@code total} may have one more. For callers that count by themselves. */
+    public static boolean admits(int limit, long total, long own) {
+        return total < limit || own < withReserve(limit) - total;
+    }
+
+    /** Takes an amount without waiting. If it returns true, the caller must {@link #release} it. */
+    public boolean tryAcquire(String user, int amount) {
+        lock.lock();
+        try {
+            return take(user, amount, waiters.isEmpty());
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Like {@link #tryAcquire(String, int)}, but waits. Waiters get from the limit in the order of their arrival. */
+    public boolean tryAcquire(String user, int amount, Duration wait) throws InterruptedException {
+        Object turn = new Object();
+        lock.lock();
+        try {
+            waiters.add(turn);
+            for (long leftNanos = wait.toNanos(); !take(user, amount, turn.equals(waiters.peek())); ) {
+                if (leftNanos <= 0) {
+                    return false;
+                }
+                leftNanos = changed.awaitNanos(leftNanos);
+            }
+            return true;
+        } finally {
+            waiters.remove(turn);
+            changed.signalAll();
+            lock.unlock();
+        }
+    }
+
+    private boolean take(String user, int amount, boolean isNext) {
+        if (!(isNext && taken + amount <= limit)
+                && takenByUser.getOrDefault(user, 0) + amount > withReserve(limit) - taken) {
+            return false;
+        }
+        taken += amount;
+        takenByUser.merge(user, amount, Integer::sum);
+        return true;
+    }
+
+    public void release(String user, int amount) {
+        lock.lock();
+        try {
+            taken -= amount;
+            takenByUser.computeIfPresent(user, (name, own) -> own == amount ? null : own - amount);
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+}

@@ -1,0 +1,148 @@
+package io.moorage.node.store;
+
+import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueReader.Cursor;
+import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.TreePaths;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.VersioningState;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds up what one command does to the quota of entries, before its first change. That quota counts every record that a user can make a
+ * volume keep: current entries, the directories that a write creates above them, noncurrent versions and delete markers.
+ *
+ * <p>Deleting a key that exists always fits, although it may leave a marker. Before store format 15 this class allows everything, and
+ * {@link VolumeState#checkQuota} counts only the entries that a command names.
+ */
+@NullMarked
+final class EntryQuota {
+    /** Bounds the time for which counting uploads occupies the apply thread. */
+    private static final int MAX_COUNTED_UPLOADS = 10_000;
+
+    private final ApplyContext context;
+    private final NoncurrentVersions noncurrent;
+    private final VolumeState volume;
+    private final boolean applies;
+
+    /** Those that are counted already. Only looked up. */
+    private final Set<String> newDirectories = new HashSet<>();
+
+    private long more;
+
+    EntryQuota(ApplyContext context, NoncurrentVersions noncurrent, VolumeState volume) {
+        this.context = context;
+        this.noncurrent = noncurrent;
+        this.volume = volume;
+        this.applies = context.format() >= StoreLimits.RULES_FORMAT && volume.spec.getQuotaEntries() > 0;
+    }
+
+    /** Counts a new current entry for a key, and the directories that it needs. */
+    EntryQuota write(byte[] key, @Nullable Entry old) {
+        if (applies && Keys.isHidden(key)) {
+            more += old == null && beginsUpload(key) ? 1 + countUploads() : 0;
+        } else if (applies) {
+            String name = Keys.text(key);
+            boolean isCounted = old == null && TreePaths.isDirectory(name) && !newDirectories.add(name);
+            more += retired(key, old) + (isCounted ? 0 : 1);
+            parentsOf(name);
+        }
+        return this;
+    }
+
+    /** Counts the directories above a key that do not exist. */
+    EntryQuota parentsOf(String key) {
+        if (applies && volume.tree != null && !key.isEmpty()) {
+            String parent = TreePaths.parent(key);
+            while (!parent.isEmpty()
+                    && context.currentEntry(volume.id, Keys.utf8(parent)) == null
+                    && newDirectories.add(parent)) {
+                more++;
+                parent = TreePaths.parent(parent);
+            }
+        }
+        return this;
+    }
+
+    /** Counts the deletion of a key. */
+    EntryQuota delete(byte[] key, @Nullable Entry old) {
+        if (applies && !Keys.isHidden(key)) {
+            int change = retired(key, old) + (isVersioned() ? 1 : 0);
+            more += old == null ? change : Math.min(0, change);
+        }
+        return this;
+    }
+
+    /** Counts the move of a file, or of a directory with so many entries. */
+    EntryQuota move(int entries, String to) {
+        // With versioning, each source stays as a version below a delete marker.
+        return parentsOf(to).add(isVersioned() ? 2L * entries : 0);
+    }
+
+    /** Counts the keys that a restore adds, changes and removes. */
+    EntryQuota restore(long added, long changed, long removed) {
+        return add(isVersioned() ? added + changed + removed : added - removed);
+    }
+
+    EntryQuota add(long entries) {
+        more += entries;
+        return this;
+    }
+
+    /** Refuses with QUOTA_EXCEEDED. A command that adds nothing is allowed even if the volume is over its quota. */
+    void check() {
+
+        if (applies && more > 0 && more > room()) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_QUOTA_EXCEEDED,
+                    "volume '" + volume.spec.getName() + "' holds " + (volume.entries + volume.noncurrentVersions)
+                            + " of at most "
+                            + volume.spec.getQuotaEntries() + " entries, and has no room for " + more
+                            + " more; directories, versions, delete markers and unfinished uploads count too: delete something or raise quota.entries");
+        }
+    }
+
+    private long room() {
+        return volume.spec.getQuotaEntries() - volume.entries - volume.noncurrentVersions;
+    }
+
+    private boolean isVersioned() {
+        return volume.spec.getVersioning() != VersioningState.VERSIONING_STATE_UNVERSIONED;
+    }
+
+    /** Returns 0, or minus the number of records that go when the current entry of a key is replaced. */
+    private int retired(byte[] key, @Nullable Entry old) {
+        VersioningState state = volume.versioning(key, context.format());
+        boolean dropsNullVersion =
+                state == VersioningState.VERSIONING_STATE_SUSPENDED && noncurrent.nullVersion(volume, key) != null;
+        return (old == null || VolumeState.keeps(state, old) ? 0 : -1) + (dropsNullVersion ? -1 : 0);
+    }
+
+    /** An upload is a hidden directory with a record and its parts. Parts count for the quota of bytes only. */
+    private static boolean beginsUpload(byte[] key) {
+        String name = Keys.text(key);
+        return name.startsWith(StoreLimits.UPLOADS) && name.endsWith("/" + StoreLimits.UPLOAD_RECORD);
+    }
+
+    /** Returns the number of unfinished uploads, or any number that leads to the same decision. */
+    private long countUploads() {
+        if (volume.hiddenEntries < room()) {
+            return 0;
+        }
+        byte[] from = Keys.entry(volume.id, Keys.utf8(StoreLimits.UPLOADS));
+        try (Cursor cursor = context.transaction.range(Family.HEAD, from, Keys.after(from))) {
+            int count = 0;
+            for (; cursor.valid() && count < MAX_COUNTED_UPLOADS; count++) {
+                String key = Keys.keyOfEntry(cursor.key());
+                cursor.seek(Keys.after(Keys.entry(volume.id, Keys.utf8(key.substring(0, key.lastIndexOf('/') + 1)))));
+            }
+            return cursor.valid() ? volume.hiddenEntries : count;
+        }
+    }
+}
