@@ -520,7 +520,7 @@ spec:
                 - id
                 x-kubernetes-list-type: map
               maxEntries:
-                description: "Quota for the number of files, objects and keys. Writes above it fail with status 507. If omitted, there is no limit. At least 1."
+                description: "Quota for the number of files, objects, keys, directories, kept versions, delete markers and unfinished uploads. Writes above it fail with status 507. If omitted, there is no limit. At least 1."
                 minimum: 1
                 type: integer
               mountable:
@@ -530,7 +530,7 @@ spec:
                 description: "Protects versions from being deleted or replaced before a date (S3 Object Lock). If omitted, versions cannot be locked."
                 properties:
                   defaultRetention:
-                    description: "Locks each new version whose request does not choose another lock. If omitted, only requests lock versions. Must have either days or years. Needs enabled: true."
+                    description: "Locks each new version of a file whose request does not choose another retention, for every API and mount. If omitted, only requests lock versions. Must have either days or years. Needs enabled: true."
                     properties:
                       days:
                         description: Length of the lock in days. From 1 to 36500.
@@ -728,7 +728,7 @@ spec:
                 - Standby
                 type: string
               s3:
-                description: Settings that only the S3 API uses.
+                description: Settings of the volume as an S3 bucket.
                 properties:
                   acls:
                     description: "Turns access control lists on. If omitted, the owner of the bucket owns all objects, and their ACLs have no effect (BucketOwnerEnforced). Cannot be combined with objectOwnership: BucketOwnerEnforced; remove one."
@@ -770,7 +770,7 @@ spec:
                         type: boolean
                     type: object
                   encryption:
-                    description: "Encrypts objects whose requests do not ask for it (SSE-S3, SSE-KMS). "
+                    description: "Encrypts new content whose request does not ask for it (SSE-S3, SSE-KMS), for every API and mount. Values of keys are refused."
                     properties:
                       algorithm:
                         description: Algorithm.
@@ -1756,7 +1756,7 @@ spec:
                 - id
                 x-kubernetes-list-type: map
               maxEntries:
-                description: "Quota for the number of files, objects and keys. Writes above it fail with status 507. If omitted, there is no limit. At least 1."
+                description: "Quota for the number of files, objects, keys, directories, kept versions, delete markers and unfinished uploads. Writes above it fail with status 507. If omitted, there is no limit. At least 1."
                 minimum: 1
                 type: integer
               mountable:
@@ -1766,7 +1766,7 @@ spec:
                 description: "Protects versions from being deleted or replaced before a date (S3 Object Lock). If omitted, versions cannot be locked."
                 properties:
                   defaultRetention:
-                    description: "Locks each new version whose request does not choose another lock. If omitted, only requests lock versions. Must have either days or years. Needs enabled: true."
+                    description: "Locks each new version of a file whose request does not choose another retention, for every API and mount. If omitted, only requests lock versions. Must have either days or years. Needs enabled: true."
                     properties:
                       days:
                         description: Length of the lock in days. From 1 to 36500.
@@ -1964,7 +1964,7 @@ spec:
                 - Standby
                 type: string
               s3:
-                description: Settings that only the S3 API uses.
+                description: Settings of the volume as an S3 bucket.
                 properties:
                   acls:
                     description: "Turns access control lists on. If omitted, the owner of the bucket owns all objects, and their ACLs have no effect (BucketOwnerEnforced). Cannot be combined with objectOwnership: BucketOwnerEnforced; remove one."
@@ -2006,7 +2006,7 @@ spec:
                         type: boolean
                     type: object
                   encryption:
-                    description: "Encrypts objects whose requests do not ask for it (SSE-S3, SSE-KMS). "
+                    description: "Encrypts new content whose request does not ask for it (SSE-S3, SSE-KMS), for every API and mount. Values of keys are refused."
                     properties:
                       algorithm:
                         description: Algorithm.

@@ -73,6 +73,14 @@ paths:
       responses:
         '200': {description: 'The files, the startAfter of the next page, and the replicas that did not answer (silent), which may have the lost bytes', content: {application/json: {schema: {$ref: '#/components/schemas/CheckReportUnreadable'}}}}
         default: {$ref: '#/components/responses/Problem'}
+  '/storage/volumes/{volume}/unlocked':
+    parameters: [{$ref: '#/components/parameters/volume'}]
+    get:
+      summary: List versions of files that have no retention of Object Lock; each page covers 1,000 versions
+      parameters: [{name: startAfter, in: query, description: The next of the previous page, schema: {type: string}}]
+      responses:
+        '200': {description: The versions, content: {application/json: {schema: {$ref: '#/components/schemas/UnlockedVersions'}}}}
+        default: {$ref: '#/components/responses/Problem'}
   '/storage/volumes/{volume}/check':
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
@@ -1159,6 +1167,13 @@ components:
         backupsProblem: {type: string}
         secondSite: {type: [object, 'null'], properties: {site: {type: string}, role: {type: string}, checkpointAt: {type: [string, 'null']}, lagSeconds: {type: [integer, 'null']}, lagBytes: {type: [integer, 'null']}, problem: {type: string}}}
         keptAfterDeletion: {type: [string, 'null']}
+    UnlockedVersions:
+      x-record: UnlockedVersions
+      type: object
+      properties:
+        items: {type: array, items: {type: object, properties: {key: {type: string}, versionId: {type: string}, size: {type: integer}, modified: {type: string}, latest: {type: boolean}, legalHold: {type: boolean}}}}
+        truncated: {type: boolean}
+        next: {type: string}
     CheckReportUnreadable:
       x-record: CheckReport.Unreadable
       type: object

@@ -34,6 +34,7 @@ import io.moorage.api.feed.WebhooksApi;
 import io.moorage.api.files.BatchWrites;
 import io.moorage.api.files.FileReads;
 import io.moorage.api.files.FileWrites;
+import io.moorage.api.files.UnlockedVersionsApi;
 import io.moorage.api.fs.ExclusiveMountsApi;
 import io.moorage.api.fs.MountsApi;
 import io.moorage.api.history.HistoryApi;
@@ -46,6 +47,7 @@ import io.moorage.api.kv.RaftApi;
 import io.moorage.api.kv.Watchers;
 import io.moorage.api.rest.RestFrontEnd.Route;
 import io.moorage.api.security.Authorizer.Policies;
+import io.moorage.api.security.RoutePermission;
 import io.moorage.api.users.Users;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.api.volumes.VolumeAccess;
@@ -171,13 +173,14 @@ final class RestRoutes {
                 post("/storage/volumes/{volume}/batch", WRITES_ENTRIES, new BatchWrites(volumes, storesOwners)::post),
                 post("/storage/volumes/{volume}/replication", WRITES_ENTRIES, writes::replicate),
                 get("/storage/volumes/{volume}/unreadable", READS_ENTRIES, reads::unreadable),
+                get("/storage/volumes/{volume}/unlocked", MANAGES_VOLUMES, new UnlockedVersionsApi(volumes)::list),
                 post("/storage/volumes/{volume}/check", MANAGES_VOLUMES, reads::check));
     }
 
     private static List<Route> mounts(AuthorizedVolumes volumes, Watchers watchers) {
         ExclusiveMountsApi exclusive = new ExclusiveMountsApi(volumes);
         return List.of(
-                post("/mounts/{volume}", WRITES_ENTRIES, new MountsApi(volumes, watchers)::serve),
+                post("/mounts/{volume}", RoutePermission.MOUNTS, new MountsApi(volumes, watchers)::serve),
                 get("/storage/volumes/{volume}/mounts", MANAGES_VOLUMES, exclusive::list),
                 delete("/storage/volumes/{volume}/mounts/{lease}", MANAGES_VOLUMES, exclusive::end));
     }

@@ -13,9 +13,11 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.RangeInputStream;
 import io.moorage.client.VolumeStore;
 import io.moorage.protocol.BulkCrypto;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.Pace;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Precondition;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -220,6 +222,15 @@ public final class InPlaceRestore implements VolumeCopy {
                 || FileModes.portable(one.getPosix()).equals(FileModes.portable(other.getPosix()));
     }
 
+    /** A file that was saved plain gets the default encryption of the volume when it is restored. */
+    private static boolean hasSameAttributes(Entry saved, Entry present) {
+        List<MetadataItem> attributes = new ArrayList<>(present.getAttributesList());
+        if (EntryEncryption.find(saved.getAttributesList()).isEmpty() && !EntryEncryption.isSealed(attributes)) {
+            EntryEncryption.find(attributes).ifPresent(attributes::remove);
+        }
+        return attributes.equals(saved.getAttributesList());
+    }
+
     private static Precondition unchangedSince(Optional<Entry> former) {
         Precondition.Builder precondition = Precondition.newBuilder().setMustNotExist(former.isEmpty());
         former.ifPresent(entry -> precondition.addVersionAnyOf(entry.getVersion()));
@@ -232,7 +243,7 @@ public final class InPlaceRestore implements VolumeCopy {
         if (node.size() != entry.getSize()
                 || !saved.getContentType().equals(entry.getContentType())
                 || !saved.getMetadataList().equals(entry.getMetadataList())
-                || !saved.getAttributesList().equals(entry.getAttributesList())
+                || !hasSameAttributes(saved, entry)
                 || !hasSameFields(saved, entry)
                 || node.linkTag() != FileModes.linkTag(entry.getPosix())
                 || !saved.getDigestsList().equals(entry.getDigestsList())) {

@@ -17,6 +17,7 @@ import java.util.UUID;
  *     calls that send a single command
  * @param fence fencing token with which replication writes to a standby; 0 for clients
  * @param request like an idempotency key, for a command that another process has numbered in its session
+ * @param user for whose share of uploads and leases the call counts; empty for the cluster's own work
  */
 public record CallOptions(
         Consistency consistency,
@@ -25,7 +26,8 @@ public record CallOptions(
         long asOfVersion,
         Optional<UUID> idempotencyKey,
         long fence,
-        Optional<RequestId> request) {
+        Optional<RequestId> request,
+        String user) {
 
     public static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(15);
     public static final CallOptions DEFAULT =
@@ -38,11 +40,11 @@ public record CallOptions(
             long asOfVersion,
             Optional<UUID> idempotencyKey,
             long fence) {
-        this(consistency, deadline, minVersion, asOfVersion, idempotencyKey, fence, Optional.empty());
+        this(consistency, deadline, minVersion, asOfVersion, idempotencyKey, fence, Optional.empty(), "");
     }
 
     public CallOptions withConsistency(Consistency value) {
-        return new CallOptions(value, deadline, minVersion, asOfVersion, idempotencyKey, fence, request);
+        return new CallOptions(value, deadline, minVersion, asOfVersion, idempotencyKey, fence, request, user);
     }
 
     /** Sets the consistency if it is unspecified. */
@@ -51,24 +53,28 @@ public record CallOptions(
     }
 
     public CallOptions withDeadline(Duration value) {
-        return new CallOptions(consistency, value, minVersion, asOfVersion, idempotencyKey, fence, request);
+        return new CallOptions(consistency, value, minVersion, asOfVersion, idempotencyKey, fence, request, user);
     }
 
     public CallOptions withAsOfVersion(long value) {
-        return new CallOptions(consistency, deadline, minVersion, value, idempotencyKey, fence, request);
+        return new CallOptions(consistency, deadline, minVersion, value, idempotencyKey, fence, request, user);
     }
 
     /** Also removes the {@link #request}. */
     public CallOptions withIdempotencyKey(Optional<UUID> value) {
-        return new CallOptions(consistency, deadline, minVersion, asOfVersion, value, fence, Optional.empty());
+        return new CallOptions(consistency, deadline, minVersion, asOfVersion, value, fence, Optional.empty(), user);
     }
 
     public CallOptions withRequest(RequestId value) {
         return new CallOptions(
-                consistency, deadline, minVersion, asOfVersion, Optional.empty(), fence, Optional.of(value));
+                consistency, deadline, minVersion, asOfVersion, Optional.empty(), fence, Optional.of(value), user);
     }
 
     public CallOptions withFence(long value) {
-        return new CallOptions(consistency, deadline, minVersion, asOfVersion, idempotencyKey, value, request);
+        return new CallOptions(consistency, deadline, minVersion, asOfVersion, idempotencyKey, value, request, user);
+    }
+
+    public CallOptions withUser(String value) {
+        return new CallOptions(consistency, deadline, minVersion, asOfVersion, idempotencyKey, fence, request, value);
     }
 }

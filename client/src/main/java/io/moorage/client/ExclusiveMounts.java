@@ -28,6 +28,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -46,12 +47,15 @@ public final class ExclusiveMounts {
     private final VolumeRef volume;
     private final GroupCalls calls;
     private final ContentWriter writer;
+    private final CallOptions options;
 
-    ExclusiveMounts(VolumeMounts mounts, VolumeRef volume, GroupCalls calls, ContentWriter writer) {
+    ExclusiveMounts(
+            VolumeMounts mounts, VolumeRef volume, GroupCalls calls, ContentWriter writer, CallOptions options) {
         this.mounts = mounts;
         this.volume = volume;
         this.calls = calls;
         this.writer = writer;
+        this.options = options;
     }
 
     /** Returns the sessions of the volume's exclusive mounts, oldest first. A node of an earlier release fails with INVALID_ARGUMENT. */
@@ -91,15 +95,28 @@ public final class ExclusiveMounts {
      * Carries out {@code batch}. A refusal is reported only if no change was applied before it; the mount then sends the rest again.
      *
      * @param body the bytes of all writes. It is read to its end before anything changes
+     * @param admits is asked for each change that the batch would take. The first that it refuses ends the batch, and must not be its first
      */
-    public MountResponse apply(MountRequest call, ByteString holder, InputStream body) throws IOException {
+    public MountResponse apply(MountRequest call, ByteString holder, InputStream body, Predicate<DeferredChange> admits)
+            throws IOException {
         checkBounds(call.getBatch());
         try (Batch batch = new Batch(call, holder)) {
+            boolean isOpen = true;
             for (DeferredChange change : call.getBatch().getChangesList()) {
-                batch.add(change, body);
+                isOpen = isOpen && batch.hasRoom() && admits.test(change);
+                if (isOpen) {
+                    batch.add(change, body);
+                } else {
+                    for (MountRequest step : change.getStepsList()) {
+                        ByteStreams.exhaust(ByteStreams.limit(body, VolumeMounts.bytesOf(step.getWrite())));
+                    }
+                }
             }
             new BodyBuffer(body, 0).fill(0);
-            return batch.commit();
+            return batch.commit().toBuilder()
+                    .clearChangedKeys()
+                    .addAllChangedKeys(batch.changedKeys)
+                    .build();
         }
     }
 
@@ -137,6 +154,7 @@ public final class ExclusiveMounts {
         private final List<Command.Builder> commands = new ArrayList<>();
         private final List<Upload> uploads = new ArrayList<>();
         private long inlineBytes;
+        private final List<String> changedKeys = new ArrayList<>();
         private LogProgress progress = LogProgress.getDefaultInstance();
 
         /** Whether a command may be applied without the result saying so. */
@@ -153,13 +171,11 @@ public final class ExclusiveMounts {
                     .build();
         }
 
+        boolean hasRoom() {
+            return inlineBytes <= MAX_INLINE_BYTES && uploads.size() <= MAX_UPLOADS;
+        }
+
         void add(DeferredChange change, InputStream body) throws IOException {
-            if (inlineBytes > MAX_INLINE_BYTES || uploads.size() > MAX_UPLOADS) {
-                for (MountRequest step : change.getStepsList()) {
-                    ByteStreams.exhaust(ByteStreams.limit(body, VolumeMounts.bytesOf(step.getWrite())));
-                }
-                return;
-            }
             MountCommand.Builder command = empty.toBuilder();
             command.getCallBuilder()
                     .getBatchBuilder()
@@ -178,8 +194,12 @@ public final class ExclusiveMounts {
         private void store(DeferredChange change, MountCommand.Builder step, InputStream bytes, long length)
                 throws IOException {
             WriteCall write = step.getCall().getWrite();
-            String keyName = call.getBatch().getHasKeys() ? mounts.keyNameOf(write.getFileId()) : "";
-            if (keyName.isEmpty() && length <= StoreLimits.MAX_INLINE_BYTES) {
+            String keyName = call.getBatch().getHasKeys()
+                    ? mounts.keyNameOf(write.getFileId())
+                    : mounts.recentKeyNameOf(write.getFileId());
+            if (keyName.isEmpty()
+                    && length <= StoreLimits.MAX_INLINE_BYTES
+                    && writer.defaultKeyName(volume, options).isEmpty()) {
                 BodyBuffer buffer = new BodyBuffer(bytes, length);
                 int filled = buffer.fill((int) length);
                 step.getContentBuilder().setInline(ByteString.copyFrom(buffer.bytes(), 0, filled));
@@ -192,7 +212,7 @@ public final class ExclusiveMounts {
         private void upload(DeferredChange change, MountCommand.Builder step, InputStream bytes, long length)
                 throws IOException {
             ContentWriter.Uploaded extents = writer.upload(
-                    volume, VolumeMounts.partOf(step.getCall().getWrite(), step.getKeyName()), bytes, length);
+                    volume, VolumeMounts.partOf(step.getCall().getWrite(), step.getKeyName()), bytes, length, options);
             uploads.add(new Upload(change.getLast(), extents));
             step.setContent(extents.content());
         }
@@ -253,6 +273,7 @@ public final class ExclusiveMounts {
         }
 
         private void note(MountResponse response) {
+            changedKeys.addAll(response.getChangedKeysList());
             if (response.hasProgress() && response.getProgress().getApplied() >= progress.getApplied()) {
                 progress = response.getProgress();
             }

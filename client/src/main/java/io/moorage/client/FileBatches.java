@@ -24,10 +24,10 @@ public final class FileBatches {
     /** @param content at most {@link StoreLimits#MAX_INLINE_BYTES} */
     public record SmallFile(PutOptions options, ByteString content) {}
 
-    private final VolumeStore store;
+    private final GroupVolumeStore store;
     private final GroupCalls calls;
 
-    FileBatches(VolumeStore store, GroupCalls calls) {
+    FileBatches(GroupVolumeStore store, GroupCalls calls) {
         this.store = store;
         this.calls = calls;
     }
@@ -55,10 +55,12 @@ public final class FileBatches {
      */
     public void put(List<SmallFile> files, CallOptions call, BiConsumer<SmallFile, MoorageException> onFailure)
             throws IOException {
-        // A single put encrypts the content with the key that the options name. Inline content would be plain.
+        // A single put encrypts the content with the key that the options or the volume name. Inline content would be
+        // plain.
+        boolean hasDefault = store.encryptsByDefault(call);
         Map<Boolean, List<SmallFile>> byIsPlain = files.stream()
-                .collect(
-                        Collectors.partitioningBy(file -> file.options.keyName().isEmpty()));
+                .collect(Collectors.partitioningBy(
+                        file -> file.options.keyName().isEmpty() && (!hasDefault || file.content.isEmpty())));
         List<SmallFile> inline = byIsPlain.get(true);
         List<Command.Builder> commands = inline.stream()
                 .map(file -> Command.newBuilder()
@@ -68,8 +70,10 @@ public final class FileBatches {
                 .toList();
         List<SmallFile> single = new ArrayList<>(byIsPlain.get(false));
         new CommandBatches(calls).submit(store.volume(), commands, call, (failure, index) -> {
-            if (failure.code() == ErrorCode.ERROR_CODE_DISK_FULL) {
-                // A single put stores the bytes in another group if only the home group's disk is full.
+            if (failure.code() == ErrorCode.ERROR_CODE_DISK_FULL
+                    || (failure.code() == ErrorCode.ERROR_CODE_CONFLICT && !failure.mayHaveTakenEffect())) {
+                // A single put stores the bytes in another group if only the home group's disk is full, and learns of a
+                // new default encryption.
                 single.add(inline.get(index));
             } else {
                 onFailure.accept(inline.get(index), failure);

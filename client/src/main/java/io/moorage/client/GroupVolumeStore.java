@@ -18,6 +18,7 @@ import io.moorage.client.transfer.ContentWriter.FilePart;
 import io.moorage.client.transfer.ExtentJoiner;
 import io.moorage.client.transfer.StoredReader;
 import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Compose;
@@ -96,7 +97,7 @@ record GroupVolumeStore(
 
     @Override
     public VolumeMounts mounts() {
-        return new VolumeMounts(volume, calls, directory, channels, writer, joiner, recentFiles);
+        return new VolumeMounts(volume, calls, directory, channels, writer, joiner, recentFiles, CallOptions.DEFAULT);
     }
 
     @Override
@@ -116,14 +117,24 @@ record GroupVolumeStore(
         return writer.write(
                 volume,
                 new FilePart(
-                        options.contentType(),
-                        options.position(),
-                        options.keyName(),
-                        isGiven(options.posix()) ? Cutting.SPARSE : Cutting.BY_LENGTH),
+                        options.contentType(), options.position(), options.keyName(), cutting(options.posix(), length)),
                 body,
                 length,
                 effective,
                 content -> change(Command.newBuilder().setPut(command(options, content)), effective));
+    }
+
+    private static Cutting cutting(PosixFields fields, long length) {
+        if (FileModes.isLinkTarget(fields, length)) {
+            return Cutting.LINK_TARGET;
+        }
+        return isGiven(fields) ? Cutting.SPARSE : Cutting.BY_LENGTH;
+    }
+
+    /** Whether the default encryption of the volume applies to new bytes. */
+    boolean encryptsByDefault(CallOptions call) {
+        return !writer.defaultKeyName(volume, effective(call.withAsOfVersion(0)))
+                .isEmpty();
     }
 
     static Put.Builder command(PutOptions options, Content content) {
@@ -154,6 +165,7 @@ record GroupVolumeStore(
         String keyName = EntryEncryption.keyName(List.of(guarded.getHasAttribute()));
         Append.Builder append =
                 Append.newBuilder().setKey(key).setContentType(contentType).setPrecondition(guarded);
+        boolean isEncrypted = encryptsByDefault(call);
         CountingInputStream counted = new CountingInputStream(body);
         EntryChange change = writer.write(
                 volume,
@@ -166,7 +178,7 @@ record GroupVolumeStore(
                 volume,
                 change.getEntry().getSize(),
                 counted.getCount(),
-                !keyName.isEmpty(),
+                !keyName.isEmpty() || isEncrypted,
                 () -> open(key, CallOptions.DEFAULT),
                 join -> submit(Command.newBuilder().setJoinExtents(join), CallOptions.DEFAULT));
         return change;
@@ -356,7 +368,10 @@ record GroupVolumeStore(
         if (metadata != null) {
             copy.setReplaceMetadata(true).setContentType(contentType).addAllMetadata(sorted(metadata));
         }
-        return copy(copy, call);
+        Optional<TreeChange> encrypted = !from.endsWith("/") && encryptsByDefault(call)
+                ? EncryptingCopy.ifPlain(this, copy.build(), call)
+                : Optional.empty();
+        return encrypted.orElseGet(() -> copy(copy, call));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.moorage.client;
 
+import com.google.common.base.Strings;
 import com.google.protobuf.ByteString;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
@@ -87,6 +88,7 @@ public final class VolumeMounts {
     private final ContentWriter writer;
     private final ExtentJoiner joiner;
     private final RecentFiles recent;
+    private final CallOptions options;
 
     VolumeMounts(
             VolumeRef volume,
@@ -95,7 +97,8 @@ public final class VolumeMounts {
             NodeChannels channels,
             ContentWriter writer,
             ExtentJoiner joiner,
-            RecentFiles recent) {
+            RecentFiles recent,
+            CallOptions options) {
         this.volume = volume;
         this.calls = calls;
         this.directory = directory;
@@ -103,6 +106,12 @@ public final class VolumeMounts {
         this.writer = writer;
         this.joiner = joiner;
         this.recent = recent;
+        this.options = options;
+    }
+
+    /** Returns these mounts for a user, whose uploads and sessions count for that user's share. */
+    public VolumeMounts of(String user) {
+        return new VolumeMounts(volume, calls, directory, channels, writer, joiner, recent, options.withUser(user));
     }
 
     public FileCompaction compaction() {
@@ -110,7 +119,7 @@ public final class VolumeMounts {
     }
 
     public ExclusiveMounts exclusive() {
-        return new ExclusiveMounts(this, volume, calls, writer);
+        return new ExclusiveMounts(this, volume, calls, writer, options);
     }
 
     /** Returns the fields of the root directory; empty if the volume was not mountable in the state that the call names. */
@@ -261,20 +270,23 @@ public final class VolumeMounts {
         MountCommand.Builder command = MountCommand.newBuilder()
                 .setCall(call.toBuilder().clearRequest())
                 .setHolder(holder);
+        if (call.hasOpenSession() || call.hasOpenExclusive()) {
+            command.setUser(options.user());
+        }
         long length = bytesOf(call.getWrite());
         try {
             if (length == 0) {
                 new BodyBuffer(body, 0).fill(0);
                 MountResponse response = submit(call, command);
                 if (call.hasCreate() && response.hasFile()) {
-                    // A mount gives its files no key.
+                    // A new file has no key yet.
                     recent.rememberKeyName(volume, response.getFile().getPosix().getFileId(), "");
                 }
                 return response;
             }
             WriteCall write = call.getWrite();
             String keyName = keyNameOf(write.getFileId());
-            return writer.write(volume, partOf(write, keyName), body, length, CallOptions.DEFAULT, content -> {
+            return writer.write(volume, partOf(write, keyName), body, length, options, content -> {
                 MountResponse response =
                         submit(call, command.setContent(content).setKeyName(keyName));
                 if (response.getError() != MountError.MOUNT_ERROR_UNSPECIFIED) {
@@ -294,7 +306,13 @@ public final class VolumeMounts {
         if (failure.code() != ErrorCode.ERROR_CODE_CONFLICT && failure.code() != ErrorCode.ERROR_CODE_UPLOAD_EXPIRED) {
             return failure;
         }
+        writer.forgetSettings(volume.name());
         writes.forEach(call -> recent.forgetKeyName(volume, call.getWrite().getFileId()));
+        // The next batch needs these names: an exclusive mount does not know of a key that a default encryption has
+        // given its file.
+        writes.stream()
+                .filter(MountRequest::hasWrite)
+                .forEach(call -> keyNameOf(call.getWrite().getFileId()));
         joiner.inBackground(() -> writes.forEach(call -> relieve(call.getWrite().getFileId())));
         return MoorageException.retryable(ErrorCode.ERROR_CODE_SLOW_DOWN, Reasons.of(failure), Duration.ofSeconds(1));
     }
@@ -340,6 +358,11 @@ public final class VolumeMounts {
             recent.rememberKeyName(volume, fileId, keyName);
         }
         return keyName;
+    }
+
+    /** Like {@link #keyNameOf}, without asking the group: "" unless the file is recent. */
+    String recentKeyNameOf(long fileId) {
+        return Strings.nullToEmpty(recent.findKeyName(volume, fileId));
     }
 
     private MountResponse submit(MountRequest call, MountCommand.Builder mount) {

@@ -81,7 +81,7 @@ public final class Dispatcher implements ConsoleHost.Pages {
         boolean isGet = route.method().equals("GET");
         String query = Objects.requireNonNullElse(request.getQueryString(), "");
         if (route.guard() == Guard.OPEN) {
-            exchange.setAuthorizerOfPage(Authorizer.anonymous());
+            exchange.setAuthorizerUncharged(Authorizer.anonymous());
         } else if (!logins.resume(visit)) {
             askToSignIn(visit, isGet && !name.isEmpty() ? name + (query.isEmpty() ? "" : "?" + query) : "");
             return;

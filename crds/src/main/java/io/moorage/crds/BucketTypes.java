@@ -54,7 +54,7 @@ public final class BucketTypes {
             Boolean enabled,
 
             @JsonPropertyDescription(
-                    "Locks each new version whose request does not choose another lock. If omitted, only requests lock versions.")
+                    "Locks each new version of a file whose request does not choose another retention, for every API and mount. If omitted, only requests lock versions.")
             DefaultRetention defaultRetention) {
         public ObjectLocking {
             enabled = enabled == null ? false : enabled;
@@ -282,7 +282,8 @@ public final class BucketTypes {
             @JsonPropertyDescription("Tags of the bucket. Unlike labels, Kubernetes does not know them.")
             Map<String, String> tags,
 
-            @JsonPropertyDescription("Encrypts objects whose requests do not ask for it (SSE-S3, SSE-KMS). ")
+            @JsonPropertyDescription(
+                    "Encrypts new content whose request does not ask for it (SSE-S3, SSE-KMS), for every API and mount. Values of keys are refused.")
             DefaultEncryption encryption,
 
             @JsonPropertyDescription("Restricts what spec.policy and ACLs can allow to everybody.")

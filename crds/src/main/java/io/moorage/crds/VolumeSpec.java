@@ -74,7 +74,7 @@ public record VolumeSpec(
         Quantity size,
 
         @JsonPropertyDescription(
-                "Quota for the number of files, objects and keys. Writes above it fail with status 507. If omitted, there is no limit.")
+                "Quota for the number of files, objects, keys, directories, kept versions, delete markers and unfinished uploads. Writes above it fail with status 507. If omitted, there is no limit.")
         @Min(1)
         Long maxEntries,
 
@@ -171,7 +171,7 @@ public record VolumeSpec(
         @ValidationRule(value = "self.startsWith('{')", message = "must be a JSON document that begins with {")
         String policy,
 
-        @JsonPropertyDescription("Settings that only the S3 API uses.")
+        @JsonPropertyDescription("Settings of the volume as an S3 bucket.")
         S3Settings s3,
 
         @JsonPropertyDescription(

@@ -7,6 +7,7 @@ import io.moorage.sdk.model.ExclusiveMountInfo;
 import io.moorage.sdk.model.LogMembers;
 import io.moorage.sdk.model.NewVolume;
 import io.moorage.sdk.model.SnapshotInfo;
+import io.moorage.sdk.model.UnlockedVersions;
 import io.moorage.sdk.model.VolumeChanges;
 import io.moorage.sdk.model.VolumeInfo;
 import java.time.Duration;
@@ -80,6 +81,11 @@ public final class VolumesClient {
     public CheckReport.Unreadable unreadable(String name, String startAfter) {
         return http.send(
                 request("GET", name, "/unreadable").query("startAfter", startAfter), CheckReport.Unreadable.class);
+    }
+
+    /** Searches a part of a volume for versions without a retention. Start with "", and continue with the page's {@code next}. */
+    public UnlockedVersions unlockedVersions(String name, String startAfter) {
+        return http.send(request("GET", name, "/unlocked").query("startAfter", startAfter), UnlockedVersions.class);
     }
 
     public List<ExclusiveMountInfo> exclusiveMounts(String name) {

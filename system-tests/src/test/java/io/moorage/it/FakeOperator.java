@@ -15,6 +15,7 @@ import io.moorage.crds.VolumeStatus;
 import io.moorage.crds.VolumeStatusBuilder;
 import io.moorage.operator.common.GoDuration;
 import io.moorage.operator.volume.GrpcVolumeOperations;
+import io.moorage.operator.volume.VolumeRules;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreateVolume;
@@ -102,8 +103,9 @@ final class FakeOperator implements AutoCloseable {
             case ENABLED -> VersioningState.VERSIONING_STATE_ENABLED;
             case SUSPENDED -> VersioningState.VERSIONING_STATE_SUSPENDED;
         };
-        VolumeSpec spec = VolumeSpec.newBuilder()
-                .setName(volume.getMetadata().getName())
+        VolumeSpec.Builder rules = VolumeSpec.newBuilder();
+        VolumeRules.set(rules, volume.getSpec());
+        VolumeSpec spec = rules.setName(volume.getMetadata().getName())
                 .setConsistency(consistency)
                 .setVersioning(versioning)
                 .setMountable(Boolean.TRUE.equals(volume.getSpec().mountable()))

@@ -234,7 +234,9 @@ class FullDiskTest {
                     .setLast(number)
                     .addSteps(step.setTimeMs(1));
             byte[] body = step.hasWrite() ? content(1003) : new byte[0];
-            volume.mounts().exclusive().apply(call.build(), TestMounts.HOLDER, new ByteArrayInputStream(body));
+            volume.mounts()
+                    .exclusive()
+                    .apply(call.build(), TestMounts.HOLDER, new ByteArrayInputStream(body), change -> true);
         }
         assertThat(get(volume, "held/f", PATIENT)).isEqualTo(content(1003));
     }

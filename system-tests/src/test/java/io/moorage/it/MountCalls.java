@@ -53,10 +53,12 @@ public final class MountCalls {
     }
 
     /** Holds the directory, as an exclusive mount does. */
-    public void openExclusive(String holder) throws Exception {
+    public MountResponse openExclusive(String holder) throws Exception {
         MountRequest.Builder call = MountRequest.newBuilder();
         call.getOpenExclusiveBuilder().setTtlMs(600_000).setHolderName(holder);
-        session = ok(call).getInfo().getSession();
+        MountResponse opened = ok(call);
+        session = opened.getInfo().getSession();
+        return opened;
     }
 
     HttpResponse<byte[]> send(MountRequest.Builder request, byte[] bytes) throws Exception {
@@ -116,6 +118,19 @@ public final class MountCalls {
                 .setWrite(WriteCall.newBuilder()
                         .setFileId(file)
                         .addRanges(WriteRange.newBuilder().setOffset(offset).setLength(length)));
+    }
+
+    /** Returns a batch with one change for each step, numbered from {@code first}. */
+    static MountRequest.Builder batch(long first, List<MountRequest.Builder> steps) {
+        MountRequest.Builder call = MountRequest.newBuilder();
+        for (int i = 0; i < steps.size(); i++) {
+            call.getBatchBuilder()
+                    .addChangesBuilder()
+                    .setFirst(first + i)
+                    .setLast(first + i)
+                    .addSteps(steps.get(i).setTimeMs(1_000_000));
+        }
+        return call;
     }
 
     static MountRequest.Builder statting(long file) {

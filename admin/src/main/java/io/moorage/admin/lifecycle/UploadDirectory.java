@@ -2,6 +2,7 @@ package io.moorage.admin.lifecycle;
 
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeStore;
+import io.moorage.protocol.StoreLimits;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public record UploadDirectory(String key, String id) {
     /** Has the directories of all uploads. Below U+0001, which no other API lists, S3 keeps its own entries. */
-    public static final String ROOT = "\u0001s3/uploads/";
+    public static final String ROOT = StoreLimits.UPLOADS;
 
     /** Separates key and id. Keys that contain it cannot be uploaded in parts. */
     public static final String SEPARATOR = "\u0001";

@@ -2,8 +2,6 @@ package io.moorage.api.cluster;
 
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
-import io.moorage.api.security.Authorizer.Permission;
-import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.security.RoutePermission;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.v1.ErrorCode;
@@ -45,8 +43,7 @@ public final class ResourcesApi {
 
     public void delete(HttpExchange exchange) {
         String name = exchange.pathParam("volume");
-        // The cluster role Operator is not enough, because data may be lost.
-        exchange.authorizer().check(Permission.MANAGE, Scope.below(name, ""));
+        exchange.authorizer().checkDeletes(name, true);
         resources.deleteVolume(name);
         exchange.context().status(204);
     }

@@ -212,8 +212,7 @@ public final class VolumesApi {
 
     public void delete(HttpExchange exchange) throws IOException {
         String name = exchange.pathParam("volume");
-        // The cluster role Operator is not enough, because data may be lost.
-        exchange.authorizer().check(Permission.MANAGE, Scope.below(name, ""));
+        exchange.authorizer().checkDeletes(name, exchange.flag("force"));
         Optional<ManagedVolume> left = plane.deleteVolume(name, exchange.flag("force"), waitTime(exchange));
         if (left.isEmpty()) {
             exchange.context().status(204);

@@ -13,10 +13,12 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.kv.Kv.ChangeQuery;
 import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.client.kv.Position;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.sdk.model.ChangeEvent;
 import io.moorage.sdk.model.CursorInfo;
 import io.moorage.sdk.model.Items;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -33,8 +35,11 @@ public final class CursorsApi {
      *
      * @param position null = before the oldest change
      * @param prefix of the keys whose changes are read
+     * @param owner the user for whose share it counts; null in the records of earlier releases
      */
-    record Cursor(String position, String prefix) {}
+    record Cursor(String position, String prefix, String owner) {}
+
+    private static final int MAX_PER_VOLUME = 1000;
 
     private final AuthorizedVolumes volumes;
     private final Watchers watchers;
@@ -67,7 +72,13 @@ public final class CursorsApi {
         VolumeRef volume = volumes.find(exchange, exchange.pathParam("volume"), prefix);
         Optional<Position> position = ChangeJson.since(
                 body.since() == null ? "now" : body.since(), volumes.volumes().keys(volume.name()));
-        Cursor cursor = new Cursor(position.map(Position::toString).orElse(null), prefix);
+        if (prefix.getBytes(StandardCharsets.UTF_8).length > StoreLimits.MAX_KEY_BYTES) {
+            throw Problem.invalid("prefix has " + prefix.getBytes(StandardCharsets.UTF_8).length
+                    + " bytes; no key has more than " + StoreLimits.MAX_KEY_BYTES);
+        }
+        String owner = exchange.authorizer().principal().name();
+        records.checkRoom(volume, MAX_PER_VOLUME, "cursors", other -> owner.equals(other.owner()));
+        Cursor cursor = new Cursor(position.map(Position::toString).orElse(null), prefix, owner);
         if (!records.put(SystemRecords.prefixOf(volume) + name(exchange), cursor, 0)) {
             throw new Problem(
                     409, "already-exists", "a cursor of this name exists already; move it, or delete it first");
@@ -83,6 +94,7 @@ public final class CursorsApi {
     public void next(HttpExchange exchange) throws IOException {
         Cursor cursor = find(exchange).value();
         ChangeSet set = watchers.await(
+                exchange,
                 volumes.keys(exchange, exchange.pathParam("volume")),
                 new ChangeQuery(
                         Optional.ofNullable(cursor.position()).map(Position::parse),
@@ -106,7 +118,8 @@ public final class CursorsApi {
         Position to = ChangeJson.position(move.position());
         boolean movedMeanwhile =
                 move.from() != null && !move.from().equals(found.value().position());
-        Cursor moved = new Cursor(to.toString(), found.value().prefix());
+        Cursor moved =
+                new Cursor(to.toString(), found.value().prefix(), found.value().owner());
         if (movedMeanwhile || !records.put(record, moved, found.version())) {
             throw new Problem(
                     409, "conflict", "another reader moved the cursor meanwhile; ask for the next page again");

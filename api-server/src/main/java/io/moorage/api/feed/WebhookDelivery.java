@@ -22,6 +22,7 @@ import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.client.kv.Lock;
 import io.moorage.client.kv.Position;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.ErrorCode;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -79,6 +80,9 @@ public final class WebhookDelivery implements AutoCloseable {
 
     private int skippedPolls;
 
+    /** Of the threads, which a slow receiver occupies. */
+    private final SharedLimit threads = new SharedLimit(THREADS);
+
     private final ScheduledThreadPoolExecutor executor;
     private final Set<String> running = ConcurrentHashMap.newKeySet();
     private volatile Lock.Held elected;
@@ -99,7 +103,8 @@ public final class WebhookDelivery implements AutoCloseable {
         this.volumes = volumes;
         this.webhooks = new SystemRecords<>(volumes, Webhook.RECORDS, Webhook.class).forPolling();
         this.progresses = new SystemRecords<>(volumes, Webhook.Progress.RECORDS, Webhook.Progress.class).forPolling();
-        this.executor = new ScheduledThreadPoolExecutor(THREADS, DaemonThreads.named("webhooks"));
+        this.executor =
+                new ScheduledThreadPoolExecutor(SharedLimit.withReserve(THREADS) + 1, DaemonThreads.named("webhooks"));
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
@@ -195,7 +200,20 @@ public final class WebhookDelivery implements AutoCloseable {
         if (found.isEmpty() || volume.isEmpty()) {
             return -1;
         }
-        Webhook webhook = found.get().value();
+        String owner = String.join(",", found.get().value().owners());
+        if (!threads.tryAcquire(owner, 1)) {
+            return Math.max(IDLE_MS, lastBackoff);
+        }
+        try {
+            return deliver(name, volume.get(), found.get().value(), lastBackoff);
+        } finally {
+            threads.release(owner, 1);
+        }
+    }
+
+    private long deliver(String name, VolumeRef volume, Webhook webhook, long lastBackoff) {
+        String[] path = name.split("/", 3);
+
         Optional<Versioned<Webhook.Progress>> stored = progresses.get(name);
         Webhook.Progress progress = stored.map(Versioned::value).orElse(Webhook.Progress.NONE);
         long version = stored.map(Versioned::version).orElse(0L);
@@ -211,7 +229,7 @@ public final class WebhookDelivery implements AutoCloseable {
         ChangeSet set;
         try {
             set = volumes.keyspaces()
-                    .apply(volume.get())
+                    .apply(volume)
                     .changes(
                             new ChangeQuery(
                                     Optional.ofNullable(position).map(Position::parse),

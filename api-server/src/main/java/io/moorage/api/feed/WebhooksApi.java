@@ -62,13 +62,8 @@ public final class WebhooksApi {
                 format,
                 start.map(Position::toString).orElse(null),
                 callers(exchange));
-        if (webhooks.names(SystemRecords.prefixOf(volume)).size() >= MAX_PER_VOLUME) {
-            throw new Problem(
-                    409,
-                    "conflict",
-                    "volume '" + volume.name() + "' already has " + MAX_PER_VOLUME
-                            + " webhooks, the maximum; delete one");
-        }
+        webhooks.checkRoom(
+                volume, MAX_PER_VOLUME, "webhooks", other -> !Collections.disjoint(other.owners(), webhook.owners()));
         if (!webhooks.put(SystemRecords.prefixOf(volume) + CursorsApi.name(exchange), webhook, 0)) {
             throw new Problem(
                     409, "already-exists", "a webhook of this name exists already; delete it, or choose another name");

@@ -9,6 +9,7 @@ import io.moorage.api.history.StateSelector;
 import io.moorage.api.history.StateSelector.SelectedKey;
 import io.moorage.api.http.EntryPath;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.CallOptions;
 import io.moorage.client.FileOperations;
@@ -302,11 +303,28 @@ public final class FileWrites {
             throw Problem.invalid("the body must begin with a StandbyRequest: " + e.getMessage());
         }
         try {
+            checkReplicatedKey(exchange, request.build());
             byte[] response = replication.receive(request.build(), body).toByteArray();
             exchange.context().contentType("application/x-protobuf").result(response);
         } finally {
             // The server closes a connection with unread data, and the sender would miss the answer.
             ByteStreams.exhaust(ByteStreams.limit(body, 2L * StoreLimits.EXTENT_BYTES + MAX_STANDBY_REQUEST_BYTES));
+        }
+    }
+
+    /** Applies the policy of the volume to the key that the other site changes, by the actions that S3 has for replication. */
+    private static void checkReplicatedKey(HttpExchange exchange, StandbyRequest request) {
+        String key = switch (request.getOperationCase()) {
+            case PUT -> request.getPut().getKey();
+            case COMPLETE_UPLOAD -> request.getCompleteUpload().getKey();
+            default -> request.getDelete();
+        };
+        if (!key.isEmpty()) {
+            String volume = exchange.pathParam("volume");
+            exchange.authorizer()
+                    .checkNotDenied(
+                            request.hasDelete() ? "s3:ReplicateDelete" : "s3:ReplicateObject", Scope.key(volume, key));
+            exchange.auditKey(volume, key);
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.moorage.api.fs;
 
 import io.moorage.api.errors.Problem;
+import io.moorage.api.http.HttpExchange;
 import io.moorage.api.kv.ChangeJson;
 import io.moorage.api.kv.Watchers;
 import io.moorage.client.CallOptions;
@@ -31,7 +32,7 @@ final class MountPolls {
     }
 
     /** Waits for changes in the mounted directory. */
-    MountResponse await(Kv feed, MountRequest request) {
+    MountResponse await(HttpExchange exchange, Kv feed, MountRequest request) {
         PollCall poll = request.getPoll();
         if (poll.getWaitMs() < 0 || poll.getWaitMs() > MAX_WAIT_MS) {
             throw Problem.invalid(
@@ -41,7 +42,7 @@ final class MountPolls {
                 new Kv.ChangeQuery(Optional.of(ChangeJson.position(poll.getPosition())), request.getRoot(), PAGE, true);
         Invalidations.Builder invalidations = Invalidations.newBuilder();
         try {
-            Kv.ChangeSet changes = watchers.await(feed, query, Duration.ofMillis(poll.getWaitMs()));
+            Kv.ChangeSet changes = watchers.await(exchange, feed, query, Duration.ofMillis(poll.getWaitMs()));
             changes.changes().forEach(change -> VolumeMounts.addInvalidations(change, invalidations));
             invalidations.setPosition(changes.next().toString());
         } catch (MoorageException e) {

@@ -8,6 +8,7 @@ import io.moorage.api.errors.Problem;
 import io.moorage.api.history.StateSelector;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.kv.Watchers;
+import io.moorage.api.limits.LimitExceededException;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.volumes.AuthorizedVolumes;
@@ -19,6 +20,7 @@ import io.moorage.protocol.Hashes;
 import io.moorage.protocol.MountErrors;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.DeferredChange;
 import io.moorage.protocol.v1.DescribeCall;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MountError;
@@ -46,6 +48,9 @@ public final class MountsApi {
 
     private static final int HOLDER_BYTES = 16;
 
+    /** Bounds how long a mount that has died keeps its directory and its locks. Daemons ask for 90 s. */
+    private static final int MAX_TTL_MS = 600_000;
+
     private final AuthorizedVolumes volumes;
     private final MountPolls polls;
 
@@ -56,7 +61,12 @@ public final class MountsApi {
 
     public void serve(HttpExchange exchange) throws IOException {
         InputStream body = exchange.bodyStream();
-        MountRequest request = parse(body);
+        MountRequest request = MountRequest.getDefaultInstance();
+        try {
+            request = parse(body);
+        } finally {
+            exchange.chargeSender(request.hasRenewSession());
+        }
         exchange.setOperation(
                 exchange.operation() + " " + request.getCallCase().name().toLowerCase(Locale.ROOT));
         try {
@@ -67,6 +77,7 @@ public final class MountsApi {
                 throw e;
             }
             exchange.context().res().resetBuffer();
+            auditRefusal(exchange, request, error.get());
             respond(exchange, refusal(error.get(), Reasons.of(e)), 0);
         } finally {
             // The server closes a connection with unread data, and the sender would miss the answer.
@@ -86,6 +97,17 @@ public final class MountsApi {
         } catch (InvalidProtocolBufferException e) {
             throw Problem.invalid("the body must begin with a MountRequest of at most 1 MiB: " + Reasons.of(e));
         }
+    }
+
+    /** The response has the status 200, so the line gets the status that the REST API has for the cause. */
+    private static void auditRefusal(HttpExchange exchange, MountRequest request, MountError error) {
+        int status = switch (error) {
+            case MOUNT_ERROR_QUOTA, MOUNT_ERROR_NO_SPACE -> 507;
+            case MOUNT_ERROR_NOT_FOUND, MOUNT_ERROR_STALE -> 404;
+            case MOUNT_ERROR_OUTCOME_UNKNOWN -> 503;
+            default -> 409;
+        };
+        exchange.auditKey(exchange.pathParam("volume"), request.getRoot() + "*", status);
     }
 
     private static MountResponse refusal(MountError error, String message) {
@@ -110,6 +132,7 @@ public final class MountsApi {
         private final InputStream body;
         private final String volume;
         private final Scope mounted;
+        private int admitted;
 
         Call(HttpExchange exchange, MountRequest request, InputStream body) {
             this.exchange = exchange;
@@ -136,15 +159,22 @@ public final class MountsApi {
             exchange.authorizer().check(Permission.LIST, mounted);
             toChange.forEach(permission -> exchange.authorizer().check(permission, mounted));
             VolumeRef found = volumes.find(exchange, volume, request.getRoot());
-            VolumeMounts mounts = volumes.volumes().stores().apply(found).mounts();
+            VolumeMounts mounts = volumes.volumes()
+                    .stores()
+                    .apply(found)
+                    .mounts()
+                    .of(exchange.authorizer().principal().name());
             if (request.hasRead()) {
                 read(mounts);
             } else if (request.hasPoll()) {
-                respond(exchange, polls.await(volumes.volumes().keyspaces().apply(found), request), 0);
+                respond(
+                        exchange,
+                        polls.await(exchange, volumes.volumes().keyspaces().apply(found), request),
+                        0);
             } else if (request.hasDescribe()) {
                 respond(exchange, describe(mounts), 0);
             } else {
-                respond(exchange, toChange.isEmpty() ? mounts.query(request, holder()) : change(mounts), 0);
+                respond(exchange, toChange.isEmpty() ? mounts.query(request, holder()) : audited(change(mounts)), 0);
             }
         }
 
@@ -190,13 +220,46 @@ public final class MountsApi {
             return response.build();
         }
 
+        private MountResponse audited(MountResponse response) {
+            response.getChangedKeysList().stream().distinct().forEach(key -> exchange.auditKey(volume, key));
+            if (response.getError() != MountError.MOUNT_ERROR_UNSPECIFIED) {
+                auditRefusal(exchange, request, response.getError());
+            }
+            return response.toBuilder().clearChangedKeys().build();
+        }
+
+        /** Counts each step of a batch as a request. The call itself has paid for the first. */
+        private boolean admits(DeferredChange change) {
+            try {
+                if (admitted > 0) {
+                    exchange.chargeBatched(true);
+                }
+            } catch (LimitExceededException e) {
+                return false;
+            }
+            admitted++;
+            exchange.chargeOnCredit(change.getStepsCount() - 1);
+            return true;
+        }
+
+        private void checkTtl() {
+            int ttlMs = request.hasOpenExclusive()
+                    ? request.getOpenExclusive().getTtlMs()
+                    : request.getOpenSession().getTtlMs();
+            if (Integer.compareUnsigned(ttlMs, MAX_TTL_MS) > 0) {
+                throw Problem.invalid("ttl_ms is " + Integer.toUnsignedString(ttlMs) + "; ask for at most " + MAX_TTL_MS
+                        + ", and renew the session");
+            }
+        }
+
         private MountResponse change(VolumeMounts mounts) throws IOException {
+            checkTtl();
             if (request.getStateVersion() != 0) {
                 return refusal(
                         MountError.MOUNT_ERROR_READ_ONLY, "an earlier state cannot change; mount the present one");
             }
             if (request.hasBatch()) {
-                return mounts.exclusive().apply(request, holder(), body);
+                return mounts.exclusive().apply(request, holder(), body, this::admits);
             }
             MountResponse.Builder described = request.hasOpenSession() || request.hasOpenExclusive()
                     ? describe(mounts).toBuilder()

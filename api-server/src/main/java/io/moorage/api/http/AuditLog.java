@@ -14,8 +14,10 @@ import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.javalin.http.Context;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.security.Authorizer;
-import io.moorage.api.security.Authorizer.Decision;
+import io.moorage.api.security.Principal;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -39,8 +41,24 @@ public final class AuditLog {
     /** As in /storage/volumes/NAME. */
     private static final int MAX_VOLUME_DEPTH = 3;
 
-    /** Keys have up to 1,024 bytes. */
-    private static final int MAX_TEXT = 2048;
+    /** Of a field as it is written, in UTF-8. Keys have up to 1,280 bytes. */
+    private static final int MAX_FIELD_BYTES = 2048;
+
+    /** For requests without effect, with which a client without rights could otherwise quickly rotate all older lines out of the log. */
+    private static final int MAX_FAILED_FIELD_BYTES = 512;
+
+    /** Lines for the keys of one request that were not changed. One more line has the number of the others. */
+    private static final int MAX_FAILED_KEYS = 10;
+
+    /** A key of a request for many. @param status 0: that of the request */
+    record Key(String volume, String key, int status) {}
+
+    private record Line(String action, String path, String resource, String rule, int status) {
+        /** After a failure of the server, the change may have taken effect. */
+        boolean hasNoEffect() {
+            return status >= 400 && status < 500;
+        }
+    }
 
     private static final int UNAUTHORIZED = 401;
     private static final int FORBIDDEN = 403;
@@ -91,53 +109,100 @@ public final class AuditLog {
         return appender;
     }
 
-    /** Records a request that has its response, and each file of a batch. */
+    /** Records a request that has its response, and each key of a request for many. */
     public void record(HttpExchange exchange) {
-        Context context = exchange.context();
-        int status = context.statusCode();
-        if (!log.isInfoEnabled()) {
+        int status = exchange.context().statusCode();
+        String method = exchange.context().req().getMethod();
+        boolean logsSuccess = reads || !(exchange.isRoutine() || READING_METHODS.contains(method));
+        if (!log.isInfoEnabled() || !(logsSuccess || isRefusal(status))) {
             return;
         }
-        String method = context.req().getMethod();
-        boolean logsSuccess = reads || !(exchange.isRoutine() || READING_METHODS.contains(method));
-        if (logsSuccess || isRefusal(status)) {
-            write(exchange, exchange.authorizer(), method + " " + exchange.operation(), loggedPath(exchange), status);
-            for (BatchedRequest file : exchange.batched()) {
-                String path = isEncrypted.test(file.volume()) ? file.path("...") : file.path();
-                String action = file.method() + " " + BatchedRequest.ROUTE;
-                write(exchange, file.authorizer(), action, path, file.statusOr(status));
+        Line own = line(exchange.authorizer(), method + " " + exchange.operation(), loggedPath(exchange), status);
+        if (exchange.auditedKeys().isEmpty()) {
+            write(exchange, own, 0);
+        }
+        int failed = 0;
+        for (Line line : linesOfKeys(exchange, own)) {
+            if (!line.hasNoEffect() || ++failed <= MAX_FAILED_KEYS) {
+                write(exchange, line, 0);
             }
         }
+        if (failed > MAX_FAILED_KEYS) {
+            write(exchange, own, failed - MAX_FAILED_KEYS);
+        }
+    }
+
+    private List<Line> linesOfKeys(HttpExchange exchange, Line own) {
+        List<Line> lines = new ArrayList<>();
+        for (BatchedRequest file : exchange.batched()) {
+            String path = isEncrypted.test(file.volume()) ? file.path("...") : file.path();
+            lines.add(line(
+                    file.authorizer(), file.method() + " " + BatchedRequest.ROUTE, path, file.statusOr(own.status)));
+        }
+        for (Key key : exchange.auditedKeys()) {
+            int status = key.status == 0 ? own.status : key.status;
+            // The request remembers its first denial, which says nothing about the keys that were allowed.
+            String rule = exchange.authorizer().lastDecision().allowed() == isRefusal(status) ? "" : own.rule;
+            lines.add(new Line(own.action, own.path, shown(key.volume + ":" + key.key), rule, status));
+        }
+        return lines;
     }
 
     private static boolean isRefusal(int status) {
         return status == UNAUTHORIZED || status == FORBIDDEN;
     }
 
-    private void write(HttpExchange exchange, Authorizer authorizer, String action, String path, int status) {
-        Decision decision = authorizer.lastDecision();
+    private Line line(Authorizer authorizer, String action, String path, int status) {
         String scope = authorizer.lastScope();
+        String resource = shown(scope);
+        return new Line(action, path, resource, authorizer.lastDecision().rule().replace(scope, resource), status);
+    }
+
+    private String shown(String scope) {
         int colon = scope.indexOf(':');
-        String logged =
-                colon > 0 && isEncrypted.test(scope.substring(0, colon)) ? scope.substring(0, colon) + ":..." : scope;
-        StringBuilder line = new StringBuilder(512).append('{');
-        appendField(line, "time", Instant.now().toString());
-        appendField(line, "request", exchange.requestId());
-        appendField(line, "user", authorizer.principal().name());
-        appendField(line, "credential", authorizer.principal().credential());
-        appendField(line, "address", exchange.client().address());
-        appendField(line, "action", action);
-        appendField(line, "path", shortened(path));
-        appendField(line, "resource", shortened(logged));
-        line.append("\"allowed\":").append(!isRefusal(status)).append(',');
-        appendField(line, "rule", decision.rule().replace(scope, logged));
-        log.info(line.append("\"status\":").append(status).append('}').toString());
+        return colon > 0 && isEncrypted.test(scope.substring(0, colon)) ? scope.substring(0, colon) + ":..." : scope;
+    }
+
+    private void write(HttpExchange exchange, Line line, int omittedKeys) {
+        Principal principal = exchange.authorizer().principal();
+        int maxBytes = line.hasNoEffect() ? MAX_FAILED_FIELD_BYTES : MAX_FIELD_BYTES;
+        StringBuilder json = new StringBuilder(512).append('{');
+        appendField(json, "time", Instant.now().toString(), maxBytes);
+        appendField(json, "request", exchange.requestId(), maxBytes);
+        appendField(json, "user", principal.name(), maxBytes);
+        appendField(json, "credential", principal.credential(), maxBytes);
+        appendField(json, "address", exchange.client().address(), maxBytes);
+        appendField(json, "action", line.action, maxBytes);
+        appendField(json, "path", line.path, maxBytes);
+        appendField(json, "resource", line.resource, maxBytes);
+        json.append("\"allowed\":").append(!isRefusal(line.status)).append(',');
+        appendField(json, "rule", line.rule, maxBytes);
+        if (omittedKeys > 0) {
+            json.append("\"omittedKeys\":").append(omittedKeys).append(',');
+        }
+        log.info(json.append("\"status\":").append(line.status).append('}').toString());
     }
 
     /** Appends a field and a comma. The client waits for the line, and an ObjectMapper takes several times as long. */
-    private static void appendField(StringBuilder line, String name, String text) {
+    static void appendField(StringBuilder line, String name, String text, int maxBytes) {
         line.append('"').append(name).append("\":\"");
-        line.append(JsonStringEncoder.getInstance().quoteAsString(text)).append("\",");
+        line.append(JsonStringEncoder.getInstance().quoteAsString(shortened(text, maxBytes)))
+                .append("\",");
+    }
+
+    /** Cuts a text, and marks the cut by "...". Counts each character with the most bytes that it can take in JSON. */
+    private static String shortened(String text, int maxBytes) {
+        int bytes = 0;
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            bytes += c < ' '
+                    ? 6
+                    : c == '"' || c == '\\' ? 2 : c < 0x80 ? 1 : c < 0x800 || Character.isSurrogate(c) ? 2 : 3;
+            if (bytes > maxBytes) {
+                return text.substring(0, Character.isLowSurrogate(c) ? i - 1 : i) + "...";
+            }
+        }
+        return text;
     }
 
     /** Returns the path of a request without the keys of an encrypted volume. */
@@ -169,10 +234,5 @@ public final class AuditLog {
             }
         }
         return path;
-    }
-
-    /** Otherwise unauthenticated clients could quickly rotate all older lines out of the log. */
-    private static String shortened(String text) {
-        return text.length() <= MAX_TEXT ? text : text.substring(0, MAX_TEXT) + "...";
     }
 }

@@ -46,6 +46,8 @@ public final class HttpExchange {
     private final RequestPipeline pipeline;
     private final RequestAllowance allowance;
     private final List<BatchedRequest> batched = new ArrayList<>();
+    private final List<AuditLog.Key> auditedKeys = new ArrayList<>();
+
     /** The client for which the request occupies a slot; null until the sender is known. */
     private String slotOwner;
 
@@ -55,6 +57,9 @@ public final class HttpExchange {
     private String operation;
     private Authorizer authorizer = Authorizer.anonymous();
     private int bufferedKib;
+    /** The client for whose share {@link #bufferedKib} counts; null until the first byte. */
+    private String bufferOwner;
+
     private boolean isRoutine;
     /** Null: the signature does not cover the body. */
     private byte[] bodySha256;
@@ -112,9 +117,22 @@ public final class HttpExchange {
         }
     }
 
-    /** Like {@link #setAuthorizer}, for a request whose {@link InternalRequest}s pay the rate limits. */
-    public void setAuthorizerOfPage(Authorizer authenticated) {
+    /** Like {@link #setAuthorizer}, for a request whose {@link InternalRequest}s pay the rate limits, or that calls {@link #chargeSender}. */
+    public void setAuthorizerUncharged(Authorizer authenticated) {
         claimSlot(authenticated);
+    }
+
+    /**
+     * Applies the sender's rate limits, for a handler that must read the request to know which.
+     *
+     * @param isRenewal whether it only renews the lease of a mount
+     * @throws LimitExceededException if the sender is above a limit
+     */
+    public void chargeSender(boolean isRenewal) {
+        if (isRenewal) {
+            allowance.countAsRenewal();
+        }
+        allowance.chargeSender(authorizer.principal());
     }
 
     /** Returns whether the sender is another one than before. */
@@ -147,6 +165,25 @@ public final class HttpExchange {
     /** Applies the limits of requests to one more file of a batch; see {@link RequestAllowance#chargeBatched}. */
     public void chargeBatched(boolean isAllowed) {
         allowance.chargeBatched(isAllowed);
+    }
+
+    /** Counts more keys of a request that cannot be split; see {@link RequestAllowance#chargeOnCredit}. */
+    public void chargeOnCredit(int keys) {
+        allowance.chargeOnCredit(keys);
+    }
+
+    /** Gives a key that the request changes a line in the audit log, in place of the request's own. */
+    public void auditKey(String volume, String key) {
+        auditKey(volume, key, 0);
+    }
+
+    /** Like {@link #auditKey(String, String)}, for a key with an outcome of its own. @param status 0: that of the request */
+    public void auditKey(String volume, String key, int status) {
+        auditedKeys.add(new AuditLog.Key(volume, key, status));
+    }
+
+    List<AuditLog.Key> auditedKeys() {
+        return auditedKeys;
     }
 
     /** Gives a file of a batch its line in the audit log. */
@@ -235,7 +272,8 @@ public final class HttpExchange {
     }
 
     /**
-     * Reads a body that a handler needs as a whole. The bodies of all running requests together take at most 64 MiB. Only
+     * Reads a body that a handler needs as a whole. The bodies of all running requests together take at most 64 MiB, as a
+     * {@link io.moorage.protocol.SharedLimit}. Only
      * bytes that have arrived count, so that slow senders cannot occupy the memory.
      *
      * @param body this request's, perhaps decoded
@@ -246,9 +284,11 @@ public final class HttpExchange {
         return new BufferedBodyStream(body).readNBytes(maxBytes + 1);
     }
 
-    /** Memory that this request has taken from the pipeline. */
-    int bufferedKib() {
-        return bufferedKib;
+    /** Returns the memory that this request has taken to the pipeline. */
+    void releaseBuffer() {
+        if (bufferOwner != null) {
+            pipeline.releaseBuffer(bufferOwner, bufferedKib);
+        }
     }
 
     /**
@@ -309,7 +349,8 @@ public final class HttpExchange {
 
     /** How to call the cluster, by the headers X-Consistency and X-Deadline-Ms. */
     public CallOptions headerOptions() {
-        CallOptions options = CallOptions.DEFAULT;
+        CallOptions options =
+                CallOptions.DEFAULT.withUser(authorizer.principal().name());
         String deadline = context.header("X-Deadline-Ms");
         if (deadline != null) {
             options = options.withDeadline(Duration.ofMillis(number("X-Deadline-Ms", deadline, 1, 60_000)));
@@ -471,7 +512,8 @@ public final class HttpExchange {
             bytes += Math.max(0, n);
             int more = (int) ((bytes + 1023) / 1024) - bufferedKib;
             if (more > 0) {
-                pipeline.reserveBuffer(more);
+                bufferOwner = bufferOwner == null ? authorizer.principal().name() : bufferOwner;
+                pipeline.reserveBuffer(bufferOwner, more);
                 bufferedKib += more;
             }
             return n;

@@ -8,7 +8,7 @@ import io.javalin.http.servlet.DefaultTasks;
 import io.javalin.util.JavalinException;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.config.IpRange;
-import io.moorage.api.limits.RequestSlots;
+import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -165,7 +165,7 @@ public final class Listener {
         } else {
             // Every slot of REST and S3 needs a thread. Otherwise one client's slow requests take all threads, and the
             // others queue.
-            int threads = 2 * RequestSlots.withReserve(config.limits().concurrentRequests()) + SPARE_THREADS;
+            int threads = 2 * SharedLimit.withReserve(config.limits().concurrentRequests()) + SPARE_THREADS;
             javalin.jetty.threadPool =
                     new QueuedThreadPool(Math.max(MIN_POOL_SIZE, Math.min(MAX_POOL_SIZE, threads)), 8);
         }

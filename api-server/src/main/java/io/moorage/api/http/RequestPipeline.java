@@ -14,11 +14,11 @@ import io.moorage.api.limits.RequestAllowance.Outcome;
 import io.moorage.api.limits.RequestSlots;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.ErrorCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -113,7 +113,7 @@ public final class RequestPipeline {
     private final RequestSlots slots;
     private final RateLimiter limiter;
     /** Memory for request bodies that handlers hold as a whole; see {@link HttpExchange#readWhole}. */
-    private final Semaphore bufferKib = new Semaphore(MAX_BUFFERED_KIB);
+    private final SharedLimit bufferKib = new SharedLimit(MAX_BUFFERED_KIB);
 
     final int minBytesPerSecond;
     final List<IpRange> trustedProxies;
@@ -198,7 +198,7 @@ public final class RequestPipeline {
             LOG.error("request failed because of a bug", e);
             answer(exchange, frontEnd.error(FrontEnd.Failure.BUG));
         } finally {
-            bufferKib.release(exchange.bufferedKib());
+            exchange.releaseBuffer();
             exchange.slotOwner().ifPresent(slots::release);
             if (counted) {
                 slots.leave();
@@ -230,10 +230,14 @@ public final class RequestPipeline {
     }
 
     /** Takes memory for a body, until the request ends. @throws HttpError 503 if too much is in use */
-    void reserveBuffer(int kib) {
-        if (!bufferKib.tryAcquire(kib)) {
+    void reserveBuffer(String client, int kib) {
+        if (!bufferKib.tryAcquire(client, kib)) {
             throw frontEnd.error(FrontEnd.Failure.BUFFERS_FULL).header("Retry-After", "1");
         }
+    }
+
+    void releaseBuffer(String client, int kib) {
+        bufferKib.release(client, kib);
     }
 
     private HttpError clusterError(MoorageException e) {

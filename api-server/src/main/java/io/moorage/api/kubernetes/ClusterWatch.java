@@ -120,6 +120,27 @@ final class ClusterWatch implements AutoCloseable {
         });
     }
 
+    /** Tells a listener the name of each volume whose new spec the operator may have applied just now. */
+    void onSpecApplied(Consumer<String> listener) {
+        volumes.addEventHandler(new ResourceEventHandler<>() {
+            @Override
+            public void onAdd(Volume added) {}
+
+            @Override
+            public void onUpdate(Volume before, Volume after) {
+                if (VolumeProgress.pending(before).isPresent()
+                        || !Objects.equals(
+                                before.getMetadata().getGeneration(),
+                                after.getMetadata().getGeneration())) {
+                    listener.accept(after.getMetadata().getName());
+                }
+            }
+
+            @Override
+            public void onDelete(Volume deleted, boolean unknown) {}
+        });
+    }
+
     /** Starts to watch, and waits for the first complete lists, but no longer than {@code wait}. */
     void start(Duration wait) {
         volumes.addEventHandler(handler(false)).exceptionHandler((started, e) -> failed("volumes", e, true));

@@ -71,6 +71,7 @@ public final class KubernetesControlPlane implements ControlPlane {
         this.live = new LiveCluster(client);
         this.watch = new ClusterWatch(kubernetes, this::updateAddresses);
         watch.onVolumeWithdrawn(name -> client.extentCache().ifPresent(cache -> cache.purge(name)));
+        watch.onSpecApplied(client.contentWriter()::forgetSettings);
         KubernetesErrors errors = new KubernetesErrors();
         this.volumes = new KubernetesVolumes(kubernetes, watch, live, errors);
         this.nodes = new KubernetesNodes(

@@ -30,13 +30,13 @@ public final class ChangesApi {
                 exchange.queryNumber("limit", 500, 1, 1000),
                 exchange.flag("keysOnly"));
         if (EventStream.isRequested(exchange)) {
-            try (Watchers.Permit permit = watchers.acquire()) {
+            try (Watchers.Permit permit = watchers.acquire(exchange)) {
                 stream(exchange, kv, query);
             }
             return;
         }
         Duration wait = exchange.waitTime().orElse(Duration.ZERO);
-        exchange.json(200, ChangeJson.page(watchers.await(kv, query, wait)));
+        exchange.json(200, ChangeJson.page(watchers.await(exchange, kv, query, wait)));
     }
 
     private void stream(HttpExchange exchange, Kv kv, ChangeQuery query) throws IOException {

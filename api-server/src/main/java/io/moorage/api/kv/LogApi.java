@@ -117,7 +117,7 @@ public final class LogApi {
         long from = since.equals("oldest") ? 0 : HttpExchange.number("since", since, 0, Long.MAX_VALUE - 1) + 1;
         int limit = exchange.queryNumber("limit", 100, 1, 1000);
         if (EventStream.isRequested(exchange)) {
-            try (Watchers.Permit permit = watchers.acquire()) {
+            try (Watchers.Permit permit = watchers.acquire(exchange)) {
                 stream(exchange, kv, from, limit);
             }
             return;
@@ -172,7 +172,7 @@ public final class LogApi {
         Duration wait = exchange.waitTime().orElse(MIN_WAIT);
         Kv kv = kv(exchange);
         LogItem.Commitment json;
-        try (Watchers.Permit permit = watchers.acquire()) {
+        try (Watchers.Permit permit = watchers.acquire(exchange)) {
             AwaitResponse reached =
                     kv.await(index, CallOptions.DEFAULT.withDeadline(wait.compareTo(MIN_WAIT) < 0 ? MIN_WAIT : wait));
             json = new LogItem.Commitment(index, true, reached.getTerm(), null);

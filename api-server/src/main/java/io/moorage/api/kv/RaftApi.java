@@ -154,7 +154,7 @@ public final class RaftApi {
         long index = checked("log_index", request.logIndex(), Long.MAX_VALUE);
         long timeoutMs =
                 request.timeoutMs() == null ? DEFAULT_WAIT_MS : checked("timeout_ms", request.timeoutMs(), MAX_WAIT_MS);
-        try (Watchers.Permit permit = watchers.acquire()) {
+        try (Watchers.Permit permit = watchers.acquire(exchange)) {
             kv.await(
                     index,
                     CallOptions.DEFAULT.withDeadline(Duration.ofMillis(Math.max(timeoutMs, LogApi.MIN_WAIT_MS))));

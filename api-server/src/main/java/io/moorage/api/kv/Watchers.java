@@ -1,23 +1,24 @@
 package io.moorage.api.kv;
 
 import io.moorage.api.errors.Problem;
+import io.moorage.api.http.HttpExchange;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.Kv.ChangeQuery;
 import io.moorage.client.kv.Kv.ChangeSet;
+import io.moorage.protocol.SharedLimit;
 import java.time.Duration;
-import java.util.concurrent.Semaphore;
 
 /** Limits how many requests wait for changes at once, and lets them end early when the server stops. Thread-safe. */
 public final class Watchers {
     /** Longest single call to the cluster. A stopping server waits no longer than this for a watcher. */
     static final Duration STEP = Duration.ofSeconds(2);
 
-    private final Semaphore permits;
+    private final SharedLimit permits;
     private volatile boolean stopping;
 
     /** @param max each watcher occupies one request, and one thread if the JDK's virtual threads are not usable */
     public Watchers(int max) {
-        permits = new Semaphore(max);
+        permits = new SharedLimit(max);
     }
 
     /** Held while a request waits. */
@@ -27,12 +28,13 @@ public final class Watchers {
     }
 
     /** @throws Problem 503 if the maximum is reached */
-    Permit acquire() {
-        if (!permits.tryAcquire()) {
+    Permit acquire(HttpExchange exchange) {
+        String user = exchange.authorizer().principal().name();
+        if (!permits.tryAcquire(user, 1)) {
             throw new Problem(503, "slow-down", "too many clients are waiting for changes on this server; retry")
                     .header("Retry-After", "5");
         }
-        return permits::release;
+        return () -> permits.release(user, 1);
     }
 
     /**
@@ -40,11 +42,11 @@ public final class Watchers {
      *
      * @throws Problem 503 if the maximum of waiting requests is reached
      */
-    public ChangeSet await(Kv kv, ChangeQuery query, Duration wait) {
+    public ChangeSet await(HttpExchange exchange, Kv kv, ChangeQuery query, Duration wait) {
         if (wait.isZero()) {
             return kv.changes(query, wait);
         }
-        try (Permit permit = acquire()) {
+        try (Permit permit = acquire(exchange)) {
             long end = System.nanoTime() + wait.toNanos();
             ChangeQuery next = query;
             while (true) {

@@ -5,7 +5,7 @@ import io.github.bucket4j.TimeMeter;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
-/** The token bucket of one limit. It holds the tokens of one second. For bytes it can be overdrawn; the debtor then waits. Thread-safe. */
+/** The token bucket of one limit. It holds the tokens of one second. It can be overdrawn: transfers then wait, and requests are refused. Thread-safe. */
 @NullMarked
 final class RateBucket {
     /** Bucket4j refills at most one token per nanosecond. */

@@ -37,6 +37,9 @@ public final class RequestAllowance {
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long REPORT_BYTES = 1 << 20;
 
+    /** Enough for 1,000 mounts of one user. */
+    private static final RateLimits RENEWALS = new RateLimits(100, 0);
+
     private final RateLimiter limiter;
     private final BytePacer pacer;
     /** Buckets from which this request has a token. */
@@ -53,6 +56,7 @@ public final class RequestAllowance {
     private int batchedFiles;
     private boolean hasBody;
     private boolean isRead;
+    private boolean isRenewal;
 
     public RequestAllowance(RateLimiter limiter) {
         this.limiter = limiter;
@@ -121,8 +125,26 @@ public final class RequestAllowance {
         }
     }
 
+    /** Charges more keys as requests, to the limits that have admitted this one. Later requests are refused until the debt is paid. */
+    public void chargeOnCredit(int keys) {
+        if (keys > 0) {
+            charged.stream().distinct().forEach(bucket -> bucket.take(keys));
+            batchedFiles += keys;
+        }
+    }
+
+    /**
+     * Charges this request to a separate limit of its sender, wherever a limit of requests applies. A mount that could not renew its lease
+     * would lose its locks and its unsent changes.
+     */
+    public void countAsRenewal() {
+        isRenewal = true;
+    }
+
     private void chargeRequest(Owner owner, String name, RateLimits limits) {
-        RateBucket bucket = limiter.bucket(owner, name, Unit.REQUESTS, limits);
+        RateBucket bucket = isRenewal && sender != null && limits.requestsPerSecond() > 0
+                ? limiter.bucket(Owner.USER, sender.name() + " (renewals of mounts)", Unit.REQUESTS, RENEWALS)
+                : limiter.bucket(owner, name, Unit.REQUESTS, limits);
         if (bucket != null) {
             if (!bucket.tryTakeOne()) {
                 throw limiter.refusal(bucket);

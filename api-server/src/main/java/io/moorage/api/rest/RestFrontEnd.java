@@ -110,8 +110,13 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
                     "a web page of another origin may not change anything here; use a client instead");
         }
         Principal principal = InternalRequest.senderOf(exchange).orElseGet(() -> authenticator.authenticate(exchange));
-        exchange.setAuthorizer(
-                new Authorizer(principal, () -> PolicyRequest.conditions(exchange, principal), policies));
+        Authorizer authorizer =
+                new Authorizer(principal, () -> PolicyRequest.conditions(exchange, principal), policies);
+        if (route.permission() == RoutePermission.MOUNTS) {
+            exchange.setAuthorizerUncharged(authorizer);
+        } else {
+            exchange.setAuthorizer(authorizer);
+        }
         route.permission().check(exchange.authorizer());
         route.handler().handle(exchange);
     }

@@ -109,6 +109,11 @@ public final class Authorizer {
             return Optional.empty();
         }
 
+        /** Whether the settings of a volume can be read. If not, {@link #decide} fails, and deleting the volume is a way out. */
+        default boolean isReadable(String volume) {
+            return true;
+        }
+
         /** Whether a new volume of this name would get the data of a deleted one. */
         default boolean hasDeletedData(String volume) {
             return false;
@@ -145,6 +150,9 @@ public final class Authorizer {
             "s3:GetObjectVersionTagging",
             "s3:ListBucket",
             "s3:ListBucketVersions");
+
+    private static final List<String> ERASING_ACTIONS =
+            List.of("s3:DeleteObject", "s3:DeleteObjectVersion", "s3:BypassGovernanceRetention");
 
     private final Principal principal;
     private final Supplier<Map<String, String>> conditions;
@@ -334,9 +342,51 @@ public final class Authorizer {
     public void check(Permission permission, Scope scope) {
         Decision decision = decide(permission, scope);
         if (!decision.allowed()) {
-            throw forbidden("user '" + principal.name() + "' needs "
-                    + permission.access().title() + " access to " + scope + ": ask an administrator for a grant");
+            // Only a user who has the grant learns that there is a policy.
+            throw hasGrant(permission.access(), scope)
+                    ? denial(permission, scope, decision)
+                    : forbidden("user '" + principal.name() + "' needs "
+                            + permission.access().title() + " access to " + scope
+                            + ": ask an administrator for a grant");
         }
+    }
+
+    /** For a request that a grant allows, and that does what an IAM action stands for. @throws Problem 403 if a policy denies that action */
+    public void checkNotDenied(String action, Scope scope) {
+        Permission permission = new Permission(action, Access.ADMIN);
+        byPolicies(permission, scope).filter(decision -> !decision.allowed()).ifPresent(decision -> {
+            throw denial(permission, scope, remember(decision, scope.toString()));
+        });
+    }
+
+    /**
+     * Checks that the principal may delete a volume. The cluster role Operator is not enough, because data may be lost.
+     *
+     * @param withEntries whether the volume may still have entries, which go with it
+     */
+    public void checkDeletes(String volume, boolean withEntries) {
+        check(Permission.MANAGE, Scope.below(volume, ""));
+        if (policies.isReadable(volume)) {
+            checkNotDenied("s3:DeleteBucket", Scope.bucket(volume, ""));
+            for (String action : withEntries ? ERASING_ACTIONS : List.<String>of()) {
+                checkNotDenied(action, Scope.below(volume, ""));
+            }
+        }
+    }
+
+    private Problem denial(Permission permission, Scope scope, Decision decision) {
+        return forbidden("user '" + principal.name() + "' is denied "
+                + (permission.action().isEmpty()
+                        ? "managing " + scope.volume()
+                        : permission.action(false)
+                                + (scope.isBucket()
+                                        ? " for " + scope.volume()
+                                        : (scope.isPrefix() ? " for some or all of " : " for ") + scope))
+                + " by the " + decision.rule() + "; no grant overrules that: "
+                + (scope.isPrefix() && !scope.isBucket() && permission.access() != Access.ADMIN
+                        ? "choose a directory that it does not concern, or "
+                        : "")
+                + "have the policy changed");
     }
 
     /** @throws Problem 403 */

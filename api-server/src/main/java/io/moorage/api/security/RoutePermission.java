@@ -12,6 +12,8 @@ public enum RoutePermission {
     READS_ENTRIES(ClusterRole.NONE, false),
     /** Credentials. {@link AuthorizedVolumes} checks the rights for each key that is read or written. */
     WRITES_ENTRIES(ClusterRole.NONE, false),
+    /** Credentials. The handler checks the rights for the mounted directory, and applies the sender's rate limits. */
+    MOUNTS(ClusterRole.NONE, false),
     /** Credentials. The handler checks the rights for the volume ({@link Authorizer#checkManages}). */
     MANAGES_VOLUMES(ClusterRole.NONE, true),
     METRICS(ClusterRole.METRICS, true),

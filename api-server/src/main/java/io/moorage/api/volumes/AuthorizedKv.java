@@ -1,10 +1,12 @@
 package io.moorage.api.volumes;
 
 import com.google.protobuf.ByteString;
+import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.KvOperations;
@@ -24,8 +26,10 @@ import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.TransactResult;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The keys of a volume for the sender of one request: each call checks every key and prefix that it names before the volume is looked
@@ -33,13 +37,15 @@ import java.util.function.Supplier;
  * io.moorage.api.errors.Problem} with status 403 if it is not allowed. Not thread-safe.
  */
 final class AuthorizedKv implements Kv {
+    private final HttpExchange exchange;
     private final Authorizer authorizer;
     private final String volume;
     private final Supplier<Kv> kv;
 
     /** @param kv opens the volume */
-    AuthorizedKv(Authorizer authorizer, String volume, Supplier<Kv> kv) {
-        this.authorizer = authorizer;
+    AuthorizedKv(HttpExchange exchange, String volume, Supplier<Kv> kv) {
+        this.exchange = exchange;
+        this.authorizer = exchange.authorizer();
         this.volume = volume;
         this.kv = kv;
     }
@@ -72,6 +78,8 @@ final class AuthorizedKv implements Kv {
                         Permission.WRITE,
                         operation.getPut().getReturnPrevious());
                 if (operation.getPut().getLeaseId() != 0) {
+                    // The end of the lease deletes the key.
+                    check(operation.getPut().getKey(), Permission.DELETE, false);
                     checkLease(operation.getPut().getLeaseId(), Permission.WRITE);
                 }
             }
@@ -115,12 +123,13 @@ final class AuthorizedKv implements Kv {
 
     @Override
     public KvResult put(String key, ByteString value, KvPutOptions options, CallOptions call) {
-        check(key, Permission.WRITE, options.returnPrevious());
+        check(KvOperations.put(key, value, options));
         return kv.get().put(key, value, options, call);
     }
 
     @Override
     public Cas compareAndSwap(Compare expected, ByteString value, KvPutOptions options, CallOptions call) {
+        check(KvOperations.put(expected.getKey(), value, options));
         check(expected.getKey(), Permission.WRITE, true);
         return kv.get().compareAndSwap(expected, value, options, call);
     }
@@ -145,12 +154,35 @@ final class AuthorizedKv implements Kv {
 
     @Override
     public TransactResult transact(Transact transact, CallOptions call) {
-        return allowed(transact).transact(transact, call);
+        return submit(transact, call).getTransact();
     }
 
+    /** Each key that a transaction writes counts as a request, and has its line in the audit log. */
     @Override
     public Result submit(Transact transact, CallOptions call) {
-        return allowed(transact).submit(transact, call);
+        Result result;
+        try {
+            result = allowed(transact).submit(transact, call);
+        } catch (MoorageException e) {
+            if (e.mayHaveTakenEffect()) {
+                account(Stream.concat(transact.getSuccessList().stream(), transact.getOtherwiseList().stream()));
+            }
+            throw e;
+        }
+        account((result.getTransact().getSucceeded() ? transact.getSuccessList() : transact.getOtherwiseList())
+                .stream());
+        return result;
+    }
+
+    private void account(Stream<KvOperation> operations) {
+        List<String> written = operations
+                .map(operation -> operation.getPut().getKey()
+                        + operation.getDelete().getKey()
+                        + operation.getIncrement().getKey())
+                .filter(key -> !key.isEmpty())
+                .toList();
+        written.forEach(key -> exchange.auditKey(volume, key));
+        exchange.chargeOnCredit(written.size() - 1);
     }
 
     /** Checks access to all keys of a lease: keeping it alive or revoking it affects each of them. */

@@ -43,8 +43,7 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
 
     /** Opens a volume as keys. Missing volumes and missing rights are reported by its methods. */
     public Kv keys(HttpExchange exchange, String volume) {
-        return new AuthorizedKv(
-                exchange.authorizer(), volume, () -> volumes.keyspaces().apply(findAndCharge(exchange, volume)));
+        return new AuthorizedKv(exchange, volume, () -> volumes.keyspaces().apply(findAndCharge(exchange, volume)));
     }
 
     /**

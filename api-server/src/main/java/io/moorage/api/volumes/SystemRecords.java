@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
+import io.moorage.api.errors.Problem;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
@@ -12,6 +13,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.client.kv.KvOperations;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.Compare;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
@@ -28,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * JSON records of one type (cursors or webhooks), stored as files below a prefix of the volume
@@ -171,6 +174,31 @@ public final class SystemRecords<T> {
         Map<String, T> all = new LinkedHashMap<>();
         names(start).forEach(name -> get(name).ifPresent(record -> all.put(name, record.value())));
         return all;
+    }
+
+    /**
+     * Checks that there is room for another record of a volume, by a {@link SharedLimit}. Requests at the same time may exceed it.
+     *
+     * @param what names the records in the error
+     * @param isOwn whether a record counts for the share of the sender
+     * @throws Problem 409
+     */
+    public void checkRoom(VolumeRef volume, int limit, String what, Predicate<T> isOwn) {
+        int total = names(prefixOf(volume)).size();
+        boolean isFull = total >= SharedLimit.withReserve(limit);
+        if (isFull
+                || (total >= limit
+                        && !SharedLimit.admits(
+                                limit,
+                                total,
+                                all(prefixOf(volume)).values().stream()
+                                        .filter(isOwn)
+                                        .count()))) {
+            throw new Problem(
+                    409,
+                    "conflict",
+                    "volume '" + volume.name() + "' already has " + total + " " + what + ", the maximum; delete one");
+        }
     }
 
     private static Precondition condition(long version) {

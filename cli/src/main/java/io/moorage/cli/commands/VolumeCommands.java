@@ -41,6 +41,7 @@ import picocli.CommandLine.Parameters;
             VolumeCommands.Update.class,
             AnalyzeCommand.class,
             VolumeCommands.Unreadable.class,
+            UnlockedCommand.class,
             MountLeaseCommands.Ls.class,
             MountLeaseCommands.End.class,
             KeyCommands.Encrypt.class,

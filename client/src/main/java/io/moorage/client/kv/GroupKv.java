@@ -196,7 +196,8 @@ public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, V
 
     @Override
     public Lease grantLease(Duration ttl, CallOptions call) {
-        GrantLease.Builder grant = GrantLease.newBuilder().setTtlMs(ttl.toMillis());
+        GrantLease.Builder grant =
+                GrantLease.newBuilder().setTtlMs(ttl.toMillis()).setUser(call.user());
         return lease(Command.newBuilder().setGrantLease(grant), call).getLease();
     }
 

@@ -44,7 +44,7 @@ final class StoreMessages {
                             + " or raise quota.bytes (spec.size of the Volume; `moorage volume set " + found.group(1)
                             + " --quota SIZE`)"),
             new Rule(
-                    "^volume '([^']+)' holds (\\d+ of at most \\d+ entries: delete something or raise quota.entries)",
+                    "^volume '([^']+)' holds (\\d+ of at most \\d+ entries[^:]*: delete something or raise quota.entries)",
                     found -> found.group() + " (spec.maxEntries of the Volume; `moorage volume set " + found.group(1)
                             + " --quota-entries N`)"),
             new Rule(

@@ -8,13 +8,17 @@ import io.moorage.client.PinManager;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.form.Chunker;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.form.ExtentEncoder;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentLists;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.ErrorCode;
@@ -25,8 +29,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -49,7 +51,7 @@ public final class ContentWriter {
     private final GroupCalls calls;
     private final ExtentPlacement placement;
     private final PinManager pins;
-    private final Semaphore uploads;
+    private final SharedLimit uploads;
     private final int maxUploads;
 
     /**
@@ -57,7 +59,7 @@ public final class ContentWriter {
      *
      * @param contentType may be empty
      * @param position of the body in the file, estimated for a part of an upload; {@link #APPENDED} if unknown
-     * @param keyName the cluster's key that must protect the body; "": none. Such a body never travels in the log, which is plain, and is
+     * @param keyName the cluster's key that must protect the body; "": the volume's default, if it has one. Such a body never travels in the log, which is plain, and is
      *     not deduplicated, because other files and the key of the hashes are not protected
      */
     public record FilePart(String contentType, long position, String keyName, Cutting cutting) {
@@ -74,10 +76,12 @@ public final class ContentWriter {
     public final class Uploaded implements AutoCloseable {
         private final ContentUpload upload;
         private final Deduplication deduplication;
+        private final String user;
         private Content content = Content.getDefaultInstance();
         private int permits;
 
-        private Uploaded(ContentUpload upload, Deduplication deduplication) {
+        private Uploaded(ContentUpload upload, Deduplication deduplication, String user) {
+            this.user = user;
             this.upload = upload;
             this.deduplication = deduplication;
         }
@@ -101,7 +105,7 @@ public final class ContentWriter {
         }
 
         private void releasePermits() {
-            uploads.release(permits);
+            uploads.release(user, permits);
             permits = 0;
         }
     }
@@ -113,7 +117,9 @@ public final class ContentWriter {
         /** Like BY_LENGTH, but aligned runs of 512 KiB of zeros become holes. Needs store format 11. */
         SPARSE,
         /** As seldom as possible, because the body is one of many in its file. */
-        WHOLE
+        WHOLE,
+        /** Not at all, because the body is the target of a symbolic link. A default encryption does not apply to it. */
+        LINK_TARGET
     }
 
     /** @param maxUploads how many long bodies may be uploaded at once; each takes about 2 MiB of memory */
@@ -125,7 +131,7 @@ public final class ContentWriter {
         this.directory = directory;
         this.calls = calls;
         this.placement = new ExtentPlacement(directory, calls);
-        this.uploads = new Semaphore(maxUploads, true);
+        this.uploads = new SharedLimit(maxUploads);
     }
 
     /**
@@ -138,12 +144,13 @@ public final class ContentWriter {
      */
     public <T> T write(
             VolumeRef volume,
-            FilePart part,
+            FilePart named,
             InputStream stream,
             long length,
             CallOptions options,
             Function<Content, T> commit)
             throws IOException {
+        FilePart part = length == 0 ? named : withDefaultKey(volume, named, options);
         BodyBuffer body = new BodyBuffer(stream, length);
         int filled = body.fill(StoreLimits.MAX_INLINE_BYTES);
         if (body.endsAfter(filled) && (filled == 0 || part.keyName().isEmpty())) {
@@ -152,25 +159,65 @@ public final class ContentWriter {
                         .setInline(ByteString.copyFrom(body.bytes(), 0, filled))
                         .build());
             } catch (MoorageException e) {
-                if (e.code() != ErrorCode.ERROR_CODE_DISK_FULL || filled == 0 || !placement.hasRoom(volume, options)) {
+                if (filled > 0 && lacksNewDefault(e, volume, part, options)) {
+                    part = withDefaultKey(volume, named, options);
+                } else if (e.code() != ErrorCode.ERROR_CODE_DISK_FULL
+                        || filled == 0
+                        || !placement.hasRoom(volume, options)) {
                     throw e;
                 }
-                // Only the disk of the home group's leader is full: store the bytes on others.
+                // The bytes need a key, or only the disk of the home group's leader is full: store them as extents.
             }
         }
         // The key belongs to the command that commits, and not to those that prepare it.
         return writeExtents(volume, part, body, length, options.withIdempotencyKey(Optional.empty()), commit);
     }
 
+    /**
+     * Returns the cluster's key that new bytes of a volume need unless their file names one; "" if they need none. The answer may be 5 s old.
+     * The home group refuses bytes that lack the key.
+     */
+    public String defaultKeyName(VolumeRef volume, CallOptions options) {
+        io.moorage.protocol.v1.VolumeSpec spec =
+                placement.describe(volume, options).getSpec();
+        if (!EntryEncryption.isRequired(spec)) {
+            return "";
+        }
+        // An S3 client may name the key by an ARN or an alias that ends with its name.
+        String named = spec.getDefaultEncryption().getKeyName();
+        return named.isEmpty()
+                ? channels.clusterKeys().current().orElse(ClusterKeys.DEFAULT_NAME)
+                : named.substring(named.lastIndexOf('/') + 1);
+    }
+
+    private FilePart withDefaultKey(VolumeRef volume, FilePart part, CallOptions options) {
+        return part.keyName().isEmpty() && part.cutting() != Cutting.LINK_TARGET
+                ? new FilePart(part.contentType(), part.position(), defaultKeyName(volume, options), part.cutting())
+                : part;
+    }
+
+    /** Whether plain bytes were refused because the volume has got a default encryption since its settings were read. */
+    private boolean lacksNewDefault(MoorageException refusal, VolumeRef volume, FilePart part, CallOptions options) {
+        if (refusal.code() != ErrorCode.ERROR_CODE_CONFLICT
+                || refusal.mayHaveTakenEffect()
+                || !part.keyName().isEmpty()) {
+            return false;
+        }
+        placement.forget(volume.name());
+        return !withDefaultKey(volume, part, options).keyName().isEmpty();
+    }
+
     /** Stores a body as extents, for a caller that commits several bodies together. */
-    public Uploaded upload(VolumeRef volume, FilePart part, InputStream stream, long length) throws IOException {
+    public Uploaded upload(VolumeRef volume, FilePart part, InputStream stream, long length, CallOptions options)
+            throws IOException {
         try {
-            Uploaded stored = upload(volume, part, new BodyBuffer(stream, length), length, CallOptions.DEFAULT);
+            Uploaded stored = upload(
+                    volume, withDefaultKey(volume, part, options), new BodyBuffer(stream, length), length, options);
             // The buffer is gone, and the caller's next body would wait for this one.
             stored.releasePermits();
             return stored;
         } catch (MoorageException e) {
-            throw explain(e, volume, CallOptions.DEFAULT);
+            throw explain(e, volume, options);
         }
     }
 
@@ -185,6 +232,9 @@ public final class ContentWriter {
         try (Uploaded stored = upload(volume, part, body, length, options)) {
             return stored.upload.commit(() -> commit.apply(stored.content));
         } catch (MoorageException e) {
+            if (lacksNewDefault(e, volume, part, options)) {
+                throw MoorageException.retryable(ErrorCode.ERROR_CODE_SLOW_DOWN, Reasons.of(e), Duration.ofSeconds(1));
+            }
             throw explain(e, volume, options);
         }
     }
@@ -209,8 +259,10 @@ public final class ContentWriter {
                 channels::clusterKeys,
                 () -> startRun(placement.choose(volume, options), options));
         Uploaded stored = new Uploaded(
-                upload, new Deduplication(volume, calls, new ExtentCalls(channels, directory), pins, options));
-        acquire(permits, options.deadline());
+                upload,
+                new Deduplication(volume, calls, new ExtentCalls(channels, directory), pins, options),
+                options.user());
+        acquire(permits, options);
         stored.permits = permits;
         try {
             ExtentList.Builder extents = ExtentList.newBuilder();
@@ -280,7 +332,7 @@ public final class ContentWriter {
     }
 
     /** Makes the next write read the settings of a volume anew. */
-    public void forgetSettings(VolumeRef volume) {
+    public void forgetSettings(String volume) {
         placement.forget(volume);
     }
 
@@ -336,9 +388,9 @@ public final class ContentWriter {
         return (int) Math.max(StoreLimits.EXTENT_BYTES, Math.min(StoreLimits.MAX_EXTENT_BYTES, quarter));
     }
 
-    private void acquire(int permits, Duration deadline) {
+    private void acquire(int permits, CallOptions options) {
         try {
-            if (uploads.tryAcquire(permits, deadline.toNanos(), TimeUnit.NANOSECONDS)) {
+            if (uploads.tryAcquire(options.user(), permits, options.deadline())) {
                 return;
             }
         } catch (InterruptedException e) {

@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class ExtentPlacement {
     private static final int MAX_KNOWN = 10_000;
-    /** How long the number of replicas and the form that a volume wants may be out of date. */
+    /** How long the number of replicas, the form and the default encryption that a volume wants may be out of date. */
     private static final long KNOWN_FOR_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
@@ -117,8 +117,8 @@ final class ExtentPlacement {
         return cluster.ledGroups().stream().anyMatch(group -> takes(group, home.get(), replicas));
     }
 
-    void forget(VolumeRef volume) {
-        known.remove(volume);
+    void forget(String name) {
+        known.keySet().removeIf(volume -> volume.name().equals(name));
     }
 
     /** Returns a recent state of a volume. */

@@ -97,7 +97,7 @@ public final class Logins {
         Optional<Principal> found =
                 principal(origin).map(user -> new Principal(user.name(), way + ", " + user.credential(), user.users()));
         HttpExchange exchange = visit.exchange();
-        found.ifPresent(user -> exchange.setAuthorizerOfPage(
+        found.ifPresent(user -> exchange.setAuthorizerUncharged(
                 new Authorizer(user, () -> PolicyRequest.conditions(exchange, user), host.policies())));
         return found.isPresent();
     }

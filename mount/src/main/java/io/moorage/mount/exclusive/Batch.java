@@ -151,6 +151,13 @@ final class Batch implements MountClient.Payload {
         return call.getChangesCount();
     }
 
+    /** Returns how many changes end with a record up to this one. */
+    int changesUpTo(long sequence) {
+        return (int) call.getChangesList().stream()
+                .filter(change -> change.getLast() <= sequence)
+                .count();
+    }
+
     @Override
     public long length() {
         return pieces.stream().mapToLong(Piece::length).sum();

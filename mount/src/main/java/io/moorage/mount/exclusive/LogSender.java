@@ -68,6 +68,9 @@ final class LogSender implements Closeable {
     /** After a refusal only one change is sent, because the bytes of a later one may have caused it. */
     private boolean isCautious;
 
+    /** Follows what the cluster takes of a batch. Under a rate limit, the bytes of the other changes would be sent again and again. */
+    private int maxChanges = StoreLimits.MAX_BATCH_CHANGES;
+
     private @Nullable Errno refusal;
     private long refusedAt;
     private long countedBytes;
@@ -283,7 +286,7 @@ final class LogSender implements Closeable {
         }
         isAttemptWanted = false;
         startedAttempts++;
-        return new Batch(log.records(), isCautious ? 1 : StoreLimits.MAX_BATCH_CHANGES);
+        return new Batch(log.records(), isCautious ? 1 : maxChanges);
     }
 
     private synchronized void accept(Batch batch, LogProgress report) throws IOException {
@@ -295,6 +298,9 @@ final class LogSender implements Closeable {
             throw new Errno(Errno.EIO, "the cluster has ignored it");
         }
         progress = report;
+        int taken = batch.changesUpTo(report.getApplied());
+        maxChanges = Math.min(
+                StoreLimits.MAX_BATCH_CHANGES, 2 * (taken < batch.changes() ? Math.max(1, taken) : maxChanges));
         log.commit(report.getApplied(), report.getOutcome());
         countBytes();
         if (log.isDamaged() && log.records().isEmpty()) {

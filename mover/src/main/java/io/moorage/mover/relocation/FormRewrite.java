@@ -9,6 +9,7 @@ import io.moorage.client.form.Chunker;
 import io.moorage.client.transfer.ExtentJoiner;
 import io.moorage.mover.relocation.Relocation.Batch;
 import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Pace;
@@ -66,8 +67,13 @@ public final class FormRewrite {
         this.volume = VolumeRef.of(home, state);
         this.state = state;
         this.scan = ExtentScan.fromFirst(ExtentScan.owned(client, home, state));
-        client.contentWriter().forgetSettings(volume);
-        this.afterKey = state.getSpec().getForm().getDeduplicate() && !state.hasTombstone() ? "" : null;
+        client.contentWriter().forgetSettings(volume.name());
+        // Bytes that get a key of the cluster are not deduplicated.
+        this.afterKey = state.getSpec().getForm().getDeduplicate()
+                        && !state.hasTombstone()
+                        && !EntryEncryption.isRequired(state.getSpec())
+                ? ""
+                : null;
     }
 
     public boolean isDone() {

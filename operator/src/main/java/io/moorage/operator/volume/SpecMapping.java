@@ -45,6 +45,10 @@ final class SpecMapping {
                         .toLowerCase(Locale.ROOT)
                 + (spec.getErasureCode().isEmpty() ? "" : ", erasure code " + spec.getErasureCode())
                 + (spec.getMountable() ? ", mountable" : "")
+                + (spec.hasDefaultRetention()
+                        ? ", default retention of " + spec.getDefaultRetention().getDays() + " d"
+                        : "")
+                + (spec.hasDefaultEncryption() ? ", default encryption" : "")
                 + (spec.getHistoryWindowMs() == 0
                         ? ""
                         : ", history window of " + DurationText.format(Duration.ofMillis(spec.getHistoryWindowMs())));
@@ -92,6 +96,7 @@ final class SpecMapping {
         }
         spec.setErasureCode(VolumeCoding.code(volume, cluster, current.getErasureCode()));
         setForm(spec, volume);
+        VolumeRules.set(spec, volume.getSpec());
         ChangeFeed changes = volume.getSpec().changes();
         return SavedSettings.save(
                 StoredLabels.setPolicy(

@@ -152,6 +152,8 @@ record VolumeAssessment(
                     describeMembers(group, Math.max(desired, group.members().size()))));
         }
         TierPolicies.findProblem(resource, cluster, volume).ifPresent(all::add);
+        VolumeRules.problem(volume.getSpec(), group.group().description().getStoreFormat())
+                .ifPresent(all::add);
         if (group.group().hasFullMember()) {
             all.add(new Explanation(
                     "DiskFull", "a storage node of its group refuses new data, because its disk is full"));

@@ -51,6 +51,7 @@ public final class FakeVolumeOperations implements VolumeOperations {
     private final Set<String> mounted = new TreeSet<>();
     private long next = 4096;
     private int described;
+    private int storeFormat;
 
     public synchronized GroupId group(String... members) {
         GroupId id = GroupId.random();
@@ -140,6 +141,10 @@ public final class FakeVolumeOperations implements VolumeOperations {
         }
     }
 
+    public synchronized void storeFormat(int format) {
+        storeFormat = format;
+    }
+
     public synchronized int described() {
         return described;
     }
@@ -207,6 +212,7 @@ public final class FakeVolumeOperations implements VolumeOperations {
                 .setGroupId(id.toBytes())
                 .setRole(leads ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
                 .setTerm(1)
+                .setStoreFormat(storeFormat)
                 .setLeaderNodeId(leader(group).map(name -> name + ".1").orElse(""))
                 .setState(ReplicaState.REPLICA_STATE_READY)
                 .addAllMembers(group.members.stream()

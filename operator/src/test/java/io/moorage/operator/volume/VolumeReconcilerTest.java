@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Quantity;
+import io.moorage.crds.BucketTypes.DefaultEncryption;
 import io.moorage.crds.BucketTypes.DefaultRetention;
+import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.crds.BucketTypes.LockMode;
 import io.moorage.crds.BucketTypes.ObjectLocking;
 import io.moorage.crds.BucketTypes.Versioning;
@@ -17,6 +19,7 @@ import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.NodeStatusBuilder;
 import io.moorage.crds.RetentionBuilder;
+import io.moorage.crds.S3SettingsBuilder;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.SnapshotScheduleBuilder;
 import io.moorage.crds.SnapshotStatusBuilder;
@@ -37,8 +40,10 @@ import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.testing.FakeVolumeOperations;
 import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.FormPolicy;
+import io.moorage.protocol.v1.RetentionMode;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.time.Duration;
@@ -271,6 +276,30 @@ class VolumeReconcilerTest {
                         .getSpec()
                         .getForm()
                         .equals(expected.build()));
+    }
+
+    @Test
+    void tellsStorageNodesTheDefaultsAndReportsAGroupThatDoesNotApplyThem() {
+        nodes.storeFormat(StoreLimits.RULES_FORMAT - 1);
+        ready(
+                "v",
+                spec -> spec.versioning(Versioning.ENABLED)
+                        .objectLock(new ObjectLocking(true, new DefaultRetention(LockMode.COMPLIANCE, null, 2)))
+                        .s3(S3SettingsBuilder.builder()
+                                .encryption(new DefaultEncryption(EncryptionAlgorithm.AES256, null, null))
+                                .build()));
+        VolumeSpec stored = nodes.named(group, "v").orElseThrow().getSpec();
+        assertThat(stored.getDefaultRetention().getDays()).isEqualTo(730);
+        assertThat(stored.getDefaultRetention().getMode()).isEqualTo(RetentionMode.RETENTION_MODE_COMPLIANCE);
+        assertThat(stored.hasDefaultEncryption()).isTrue();
+        awaitCondition("v", Moorage.DEGRADED, "True RulesOnlyForS3");
+
+        edit("v", spec -> spec.objectLock(new ObjectLocking(true, null)).s3(null));
+        await().atMost(PATIENCE)
+                .until(() -> !nodes.named(group, "v").orElseThrow().getSpec().hasDefaultRetention());
+        assertThat(nodes.named(group, "v").orElseThrow().getSpec().hasDefaultEncryption())
+                .isFalse();
+        await().atMost(PATIENCE).until(() -> !message("v", Moorage.DEGRADED).contains("store format"));
     }
 
     @Test

@@ -4,9 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.admin.control.RateLimits;
@@ -16,6 +13,7 @@ import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VersionedStore.VersionListing;
 import io.moorage.client.VolumeStore;
+import io.moorage.it.AuditLines;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
 import io.moorage.protocol.v1.VersioningState;
@@ -34,7 +32,6 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** Batches of puts and listings with contents treat each file as a request of its own would. */
@@ -94,23 +91,12 @@ class BatchesTest {
         VolumeStore volume = S3Fixture.volume("batch-rights");
         AccessKey user = user("batch-rights", "mine/", RateLimits.NONE);
         List<String> lines = new CopyOnWriteArrayList<>();
-        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
-            @Override
-            protected void append(ILoggingEvent event) {
-                lines.add(event.getFormattedMessage());
-            }
-        };
-        appender.start();
-        Logger log = (Logger) LoggerFactory.getLogger("audit");
-        log.addAppender(appender);
-        try {
+        try (AutoCloseable listener = AuditLines.collect(lines)) {
             assertThat(statuses(put(user, "batch-rights", List.of(file("other"), file("mine/a")))))
                     .containsExactly(403, 200);
             await().untilAsserted(() -> assertThat(lines)
                     .anySatisfy(line -> assertThat(line).contains("batch-rights/files/other", "\"allowed\":false"))
                     .anySatisfy(line -> assertThat(line).contains("batch-rights:mine/a", "\"status\":200", "grant")));
-        } finally {
-            log.detachAppender(appender);
         }
         assertThat(volume.stat("other", CallOptions.DEFAULT)).isEmpty();
     }

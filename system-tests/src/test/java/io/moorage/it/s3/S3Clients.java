@@ -23,6 +23,14 @@ import software.amazon.awssdk.services.s3.presigner.S3Presigner;
 
 /** Clients of the AWS SDK for Java, configured as users do, and a matcher for their errors. */
 public final class S3Clients {
+    /** HttpURLConnection loses the body of an error that comes instead of "100 Continue". */
+    public static final ExecutionInterceptor WITHOUT_EXPECT = new ExecutionInterceptor() {
+        @Override
+        public SdkHttpRequest modifyHttpRequest(Context.ModifyHttpRequest context, ExecutionAttributes attributes) {
+            return context.httpRequest().toBuilder().removeHeader("Expect").build();
+        }
+    };
+
     private S3Clients() {}
 
     static S3Client alice() {
@@ -34,16 +42,7 @@ public final class S3Clients {
                 .endpointOverride(endpoint)
                 .region(Region.US_EAST_1)
                 .forcePathStyle(true)
-                // HttpURLConnection loses the body of an error that comes instead of "100 Continue".
-                .overrideConfiguration(o -> o.addExecutionInterceptor(new ExecutionInterceptor() {
-                    @Override
-                    public SdkHttpRequest modifyHttpRequest(
-                            Context.ModifyHttpRequest context, ExecutionAttributes attributes) {
-                        return context.httpRequest().toBuilder()
-                                .removeHeader("Expect")
-                                .build();
-                    }
-                }))
+                .overrideConfiguration(o -> o.addExecutionInterceptor(WITHOUT_EXPECT))
                 .httpClient(UrlConnectionHttpClient.create())
                 .credentialsProvider(credentials(key));
     }

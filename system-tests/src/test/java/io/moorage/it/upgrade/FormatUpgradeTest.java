@@ -131,6 +131,22 @@ class FormatUpgradeTest {
         }
     }
 
+    @Test
+    void treeOfFormat14GetsItsRulesWhenItIsRaised() throws Exception {
+        FormerRelease.unpack(FormerTree.resource(14), directory);
+        try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of(MAX_FORMAT, "14"))) {
+            FormerTree tree = new FormerTree(cluster);
+            tree.checkAndRestore();
+            tree.linkRestoreAndClone();
+            tree.retainByDefault();
+            assertThat(tree.locksNewVersions()).isFalse();
+
+            cluster.restart(0, Map.of(MAX_FORMAT, "" + GroupStore.NEWEST_FORMAT));
+            awaitNewestFormat(cluster, 1);
+            assertThat(tree.locksNewVersions()).isTrue();
+        }
+    }
+
     private static void enableVersioning(FormerRelease cluster) {
         VolumeRef volume = TestControlPlane.reference(
                 TestControlPlane.findVolume(cluster.client(), "v").orElseThrow());

@@ -14,6 +14,9 @@ import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.Rename;
 import io.moorage.protocol.v1.RestoreState;
+import io.moorage.protocol.v1.RetentionMode;
+import io.moorage.protocol.v1.RetentionRule;
+import io.moorage.protocol.v1.VersioningState;
 import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
 import io.moorage.testkit.TestTree;
@@ -25,7 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A mountable volume in a store of format 11 or 12, in which one file was renamed and another replaced after a snapshot. */
+/** A mountable volume in a store of format 11, 12 or 14, in which one file was renamed and another replaced after a snapshot. */
 final class FormerTree {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final CallOptions CALL = CallOptions.DEFAULT.withDeadline(PATIENCE);
@@ -119,6 +122,22 @@ final class FormerTree {
         assertThat(TestFiles.get(clone, "d/renamed", CALL)).startsWith(8);
         assertThat(TestTree.describe(files)).isEqualTo(linked);
         List.of(files, clone).forEach(this::checkReferences);
+    }
+
+    void retainByDefault() {
+        TestControlPlane.changeSettings(
+                client,
+                "tree",
+                spec -> spec.setVersioning(VersioningState.VERSIONING_STATE_ENABLED)
+                        .setDefaultRetention(RetentionRule.newBuilder()
+                                .setMode(RetentionMode.RETENTION_MODE_COMPLIANCE)
+                                .setDays(1)));
+    }
+
+    boolean locksNewVersions() throws IOException {
+        TestFiles.put(files, "d/replaced", new byte[1], CALL);
+        checkReferences(files);
+        return files.stat("d/replaced", CALL).orElseThrow().hasLock();
     }
 
     private void checkReferences(VolumeStore store) {

@@ -38,10 +38,20 @@ public final class BucketPolicy {
      */
     record Selection(boolean isNegated, List<String> patterns) {
         private boolean has(String text, PolicyRequest request) {
-            return patterns.stream()
-                            .flatMap(pattern -> PolicyCondition.expand(pattern, request).stream())
-                            .anyMatch(pattern -> PolicyCondition.matchesWildcards(pattern, text))
-                    != isNegated;
+            return expanded(request).anyMatch(pattern -> PolicyCondition.matchesWildcards(pattern, text)) != isNegated;
+        }
+
+        /** Whether it may have a text that begins with a prefix. If negated, only a single pattern that covers them all rules that out. */
+        private boolean hasSomeWith(String prefix, PolicyRequest request) {
+            return isNegated
+                    ? expanded(request)
+                            .noneMatch(pattern ->
+                                    pattern.endsWith("*") && PolicyCondition.matchesWildcards(pattern, prefix))
+                    : expanded(request).anyMatch(pattern -> PolicyCondition.matchesSomeWith(pattern, prefix));
+        }
+
+        private Stream<String> expanded(PolicyRequest request) {
+            return patterns.stream().flatMap(pattern -> PolicyCondition.expand(pattern, request).stream());
         }
     }
 
@@ -163,9 +173,19 @@ public final class BucketPolicy {
         return decision;
     }
 
-    /** Whether the policy denies the action for some resource of the bucket, whatever the request's target is. */
-    public boolean deniesSome(PolicyRequest request) {
-        return statements.stream().anyMatch(statement -> !statement.allows() && statement.appliesToSome(request));
+    /**
+     * Whether the policy denies the action for some key with a prefix. A listing is also denied by a statement about the bucket.
+     *
+     * @param request its target is the bucket
+     */
+    public boolean deniesSome(PolicyRequest request, String prefix) {
+        String bucket = request.target().bucket();
+        boolean isListing = request.action().startsWith("s3:ListBucket");
+        return statements.stream()
+                .anyMatch(statement -> !statement.allows()
+                        && (statement.resources().hasSomeWith(bucket + "/" + prefix, request)
+                                || (isListing && statement.resources().has(bucket, request)))
+                        && statement.appliesToSome(request));
     }
 
     /** Returns this policy without the statements that make it public (RestrictPublicBuckets). */

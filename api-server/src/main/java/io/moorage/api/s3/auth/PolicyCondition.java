@@ -150,6 +150,22 @@ record PolicyCondition(Operator operator, Quantifier quantifier, boolean ifExist
         return Optional.of(expanded);
     }
 
+    /** Whether a pattern matches some text that begins with a prefix. A '*' takes the rest of the prefix. */
+    static boolean matchesSomeWith(String pattern, String prefix) {
+        for (int i = 0; i < prefix.length(); i++) {
+            if (i == pattern.length()
+                    || (pattern.charAt(i) != '?'
+                            && pattern.charAt(i) != '*'
+                            && pattern.charAt(i) != prefix.charAt(i))) {
+                return false;
+            }
+            if (pattern.charAt(i) == '*') {
+                return true;
+            }
+        }
+        return true;
+    }
+
     /**
      * Matches '*' with any characters and '?' with one. Backtracks to the last star only, so that the time is at most
      * the product of both lengths.

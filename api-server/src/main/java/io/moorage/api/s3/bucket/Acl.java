@@ -7,6 +7,7 @@ import io.moorage.api.security.Principal;
 import io.moorage.crds.BucketAccessTypes.AclGrant;
 import io.moorage.crds.BucketAccessTypes.AclPermission;
 import io.moorage.crds.BucketAccessTypes.BucketAcls;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public record Acl(String owner, List<AclGrant> grants) {
     /** Attribute of an object whose list is not {@link #PRIVATE}: OWNER;GRANTEE:PERMISSION;... */
-    public static final String ATTRIBUTE = "s3.acl";
+    public static final String ATTRIBUTE = StoreLimits.ACL_ATTRIBUTE;
 
     static final String BUCKET_OWNER = "BucketOwner";
     static final String ALL_USERS = "AllUsers";

@@ -10,11 +10,13 @@ import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.security.Principal;
 import io.moorage.api.users.Users.AccessGrant.Access;
 import io.moorage.api.users.Users.ClusterRole;
+import io.moorage.client.MoorageException;
 import io.moorage.client.VersionedStore;
 import io.moorage.crds.BucketAccessTypes.AclPermission;
 import io.moorage.crds.BucketAccessTypes.BucketAcls;
 import io.moorage.crds.BucketTypes.PublicAccessBlock;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -75,15 +77,15 @@ public final class BucketPolicies implements Policies {
             return decide(
                             bucket,
                             policy -> scope.isPrefix() && !scope.isBucket()
-                                    ? decideForAll(policy, request)
+                                    ? decideForAll(policy, request, scope.key())
                                     : decideForOne(policy, request))
                     .filter(decision -> decision.allowed() ? !isShutOut : !mayRepair);
         });
     }
 
     /** Denies an operation on many objects if the policy denies it for some, and leaves it to the grants otherwise. */
-    private static Optional<Boolean> decideForAll(BucketPolicy policy, PolicyRequest request) {
-        return policy.deniesSome(request) ? Optional.of(false) : Optional.empty();
+    private static Optional<Boolean> decideForAll(BucketPolicy policy, PolicyRequest request, String prefix) {
+        return policy.deniesSome(request, prefix) ? Optional.of(false) : Optional.empty();
     }
 
     /** Decides about one object, or about the bucket itself. */
@@ -149,6 +151,16 @@ public final class BucketPolicies implements Policies {
     @Override
     public Optional<String> owner(String volume) {
         return registry.find(volume).map(Bucket::owner);
+    }
+
+    @Override
+    public boolean isReadable(String volume) {
+        try {
+            registry.find(volume);
+            return true;
+        } catch (MoorageException e) {
+            return e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE;
+        }
     }
 
     @Override

@@ -109,7 +109,10 @@ public final class BucketSettings {
     /** Removes a setting. Removing a missing one is no error. */
     public Handler delete(Setting setting) {
         return (exchange, bucket) -> {
-            change(bucket, setting.remover);
+            change(
+                    bucket,
+                    setting.remover,
+                    setting == Setting.ENCRYPTION ? Effect.ON_STORAGE_NODES : Effect.ON_API_SERVERS);
             exchange.respond(204);
         };
     }
@@ -141,7 +144,11 @@ public final class BucketSettings {
     }
 
     private void change(Bucket bucket, Consumer<VolumeSpecBuilder> change) {
-        volumes.update(bucket.name(), spec -> changed(spec, change), Effect.ON_API_SERVERS);
+        change(bucket, change, Effect.ON_API_SERVERS);
+    }
+
+    private void change(Bucket bucket, Consumer<VolumeSpecBuilder> change, Effect effect) {
+        volumes.update(bucket.name(), spec -> changed(spec, change), effect);
     }
 
     private static VolumeSpec changed(VolumeSpec spec, Consumer<VolumeSpecBuilder> change) {
@@ -251,7 +258,7 @@ public final class BucketSettings {
                     }
                     return VolumeSpecBuilder.builder(spec).objectLock(lock).build();
                 },
-                Effect.ON_API_SERVERS);
+                Effect.ON_STORAGE_NODES);
         exchange.respond(200);
     }
 
@@ -259,7 +266,7 @@ public final class BucketSettings {
         DefaultEncryption setting = BucketDocuments.encryption(body(exchange));
         encryption.checkKey(
                 new BucketDefault(setting, bucket.defaultEncryption().isVolumeEncrypted()));
-        change(bucket, changeS3(s3 -> s3.encryption(setting)));
+        change(bucket, changeS3(s3 -> s3.encryption(setting)), Effect.ON_STORAGE_NODES);
         exchange.respond(200);
     }
 

@@ -99,7 +99,8 @@ public final class ObjectLockConfiguration {
     }
 
     /**
-     * The lock of a new version: what the x-amz-object-lock-* headers ask for, else the bucket's default retention.
+     * The lock of a new version: what the x-amz-object-lock-* headers ask for, else the bucket's default retention. Since store
+     * format 15, a group gives that default to every version itself.
      *
      * @throws S3Exception InvalidArgument if the headers are malformed; InvalidRequest if the bucket has no Object Lock
      */

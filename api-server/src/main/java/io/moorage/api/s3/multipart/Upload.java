@@ -15,6 +15,7 @@ import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.lifecycle.LifecycleConfiguration;
 import io.moorage.api.s3.object.StoredObject;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
@@ -36,7 +37,7 @@ import java.util.TreeMap;
  */
 record Upload(Bucket bucket, String key, String id, StoredObject record) {
     /** Name of the record in the upload's directory. Sorts after all parts. */
-    static final String RECORD = "upload";
+    static final String RECORD = StoreLimits.UPLOAD_RECORD;
 
     static final int MAX_PARTS = 10_000;
 

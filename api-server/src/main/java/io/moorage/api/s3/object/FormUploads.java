@@ -72,7 +72,11 @@ public final class FormUploads {
         S3Exchange upload = exchange.withForm(principal, key, options(fields));
         upload.refuseKeysInClear();
         authorization.check(upload, bucket, Permission.WRITE);
-        respond(upload, bucket, fields, put(upload, bucket, form, policy));
+        respond(
+                upload,
+                bucket,
+                fields,
+                put(upload, bucket.with(bucket.options().withUser(principal.name())), form, policy));
     }
 
     private static Headers options(Map<String, String> fields) throws IOException {

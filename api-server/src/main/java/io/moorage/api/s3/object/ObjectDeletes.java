@@ -160,7 +160,7 @@ public final class ObjectDeletes implements AutoCloseable {
         return new Outcome(key, Optional.empty(), marker, Optional.empty());
     }
 
-    /** Serves DeleteObjects. Checks the caller's permission for each key. */
+    /** Serves DeleteObjects. Each key counts as a request for rights, rate limits and the audit log. */
     public void deleteAll(S3Exchange exchange, Bucket bucket) throws IOException {
         requireDigest(exchange);
         DeleteRequest request = read(new ByteArrayInputStream(exchange.document(MAX_DOCUMENT_BYTES)));
@@ -171,6 +171,14 @@ public final class ObjectDeletes implements AutoCloseable {
                         () -> delete(exchange, bucket, deletion, bypassGovernance), workers))
                 .toList();
         List<Outcome> outcomes = running.stream().map(CompletableFuture::join).toList();
+        exchange.http().chargeOnCredit(outcomes.size() - 1);
+        for (Outcome outcome : outcomes) {
+            exchange.http()
+                    .auditKey(
+                            bucket.name(),
+                            outcome.key(),
+                            outcome.error().map(S3Exception::status).orElse(0));
+        }
         exchange.respond(200, document(outcomes, request.quiet()));
     }
 

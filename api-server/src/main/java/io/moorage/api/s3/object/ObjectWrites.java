@@ -15,6 +15,7 @@ import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
@@ -138,13 +139,15 @@ public final class ObjectWrites {
     }
 
     /**
-     * Returns the precondition of an append. Appended bytes get the encryption of the object; so if the request or the bucket asks for
-     * encryption, the object must have it already.
+     * Returns the precondition of an append. Appended bytes get the encryption of the object; so if the request asks for encryption, the
+     * object must have it already. So it is for a default, until the group applies that itself.
      */
     private static Precondition withEncryption(
             S3Exchange exchange, Bucket bucket, WriteConditions conditions, Optional<Encryptor> encryptor) {
         Precondition precondition = conditions.precondition(bucket, exchange.key());
-        if (encryptor.isEmpty()) {
+        boolean isAskedFor = exchange.headers().has("x-amz-server-side-encryption")
+                || CustomerKey.ofObject(exchange.headers()).isPresent();
+        if (encryptor.isEmpty() || (!isAskedFor && bucket.storeFormat() >= StoreLimits.RULES_FORMAT)) {
             return precondition;
         }
         EncryptionInfo wanted = encryptor.get().info();

@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -79,6 +80,33 @@ class BucketPolicyTest {
         assertThat(decide(policy, ANN, "s3:DeleteObjectVersion", "keep2/a")).isEqualTo(Decision.DENY);
         assertThat(decide(policy, ANN, "s3:DeleteObject", "keep/a")).isEqualTo(Decision.ALLOW);
         assertThat(decide(policy, ANN, "s3:GetObject", "keep1/a")).isEqualTo(Decision.ALLOW);
+    }
+
+    @Example
+    void aDenyConcernsOnlyThePrefixesThatItsResourcesOverlap() {
+        assertThat(deniedPrefixes("s3:GetObject", "'Resource':'arn:aws:s3:::bucket/hr/*'"))
+                .containsExactly("", "h", "hr/", "hr/x/");
+        assertThat(deniedPrefixes("s3:GetObject", "'Resource':'arn:aws:s3:::bucket/?/secret'"))
+                .containsExactly("", "a/", "h");
+        assertThat(deniedPrefixes("s3:GetObject", "'Resource':'arn:aws:s3:::bucket/*.key'"))
+                .containsExactly("", "a/", "ann/", "h", "hr/", "hr/x/");
+        assertThat(deniedPrefixes("s3:GetObject", "'Resource':'arn:aws:s3:::bucket/${aws:username}/*'"))
+                .containsExactly("", "ann/");
+        assertThat(deniedPrefixes("s3:GetObject", "'NotResource':'arn:aws:s3:::bucket/hr/*'"))
+                .containsExactly("", "a/", "ann/", "h");
+        assertThat(deniedPrefixes("s3:GetObject", "'Resource':'arn:aws:s3:::bucket'"))
+                .isEmpty();
+        assertThat(deniedPrefixes("s3:ListBucket", "'Resource':'arn:aws:s3:::bucket'"))
+                .hasSize(6);
+    }
+
+    private static List<String> deniedPrefixes(String action, String resources) {
+        BucketPolicy policy = policy("{'Effect':'Deny','Principal':'*','Action':'s3:*'," + resources + "}");
+        PolicyRequest request =
+                new PolicyRequest(ANN, action, new S3Target("bucket", ""), Map.of("aws:username", "ann"));
+        return Stream.of("", "a/", "ann/", "h", "hr/", "hr/x/")
+                .filter(prefix -> policy.deniesSome(request, prefix))
+                .toList();
     }
 
     @Example

@@ -86,7 +86,7 @@ public final class PoliciesTarget implements FuzzTarget {
                 assertThat(restricted.decide(request))
                         .as("restricted")
                         .isIn(decision, decision == Decision.ALLOW ? Decision.NONE : decision);
-                assertThat(decision != Decision.DENY || policy.deniesSome(request))
+                assertThat(decision != Decision.DENY || policy.deniesSome(request, key.substring(0, key.length() / 2)))
                         .as("a denial is known for the bucket")
                         .isTrue();
             }
