@@ -1,6 +1,7 @@
 package io.moorage.protocol;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.google.common.base.Ascii;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
@@ -48,7 +49,19 @@ public final class Reasons {
     private static final Pattern GRPC_TIMEOUT =
             Pattern.compile("^(?:ClientCall started after )?(?:CallOptions|Context) deadline (?:was )?exceeded.*");
 
+    private static final int MAX_FOREIGN_CHARS = 1000;
+
+    /** Control characters, line separators, the marks that change the direction of text, and halves of surrogate pairs. */
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]+");
+
     private Reasons() {}
+
+    /** Makes a text of an outside server fit for messages, statuses and logs: one printable line of at most 1,000 characters. */
+    public static String foreign(@Nullable Object text) {
+        return UNPRINTABLE
+                .matcher(Ascii.truncate(String.valueOf(text), MAX_FOREIGN_CHARS, "..."))
+                .replaceAll(" ");
+    }
 
     /** Returns why something failed, as a phrase that can follow a colon: "no such file or directory: /data/a". */
     public static String of(Throwable failure) {

@@ -1,0 +1,281 @@
+package io.moorage.protocol.http;
+
+import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.DurationText;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.http.BoundedClient.PeerLimitException;
+import io.moorage.protocol.http.BoundedClient.Reply;
+import io.moorage.protocol.http.BoundedRequest.Body;
+import io.moorage.protocol.http.BoundedRequest.Limits;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.zip.GZIPInputStream;
+import org.apache.hc.client5.http.auth.AuthScope;
+import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
+import org.apache.hc.client5.http.config.RequestConfig;
+import org.apache.hc.client5.http.impl.auth.CredentialsProviderBuilder;
+import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
+import org.apache.hc.client5.http.protocol.HttpClientContext;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpEntity;
+import org.apache.hc.core5.http.HttpHeaders;
+import org.apache.hc.core5.http.HttpHost;
+import org.apache.hc.core5.http.MessageConstraintException;
+import org.apache.hc.core5.http.io.entity.EntityTemplate;
+import org.apache.hc.core5.io.Closer;
+import org.apache.hc.core5.util.Timeout;
+import org.jspecify.annotations.NullMarked;
+
+/** One request of a {@link BoundedClient}. One thread sends it, once; any thread may abort it. */
+@NullMarked
+public final class BoundedCall {
+    /** More of an error's body, or of one that is not needed, is not read. */
+    private static final int MAX_ERROR_BYTES = 64 << 10;
+
+    /** Bodies move in steps of this size, so that a slow link shows progress. */
+    private static final int STEP_BYTES = 64 << 10;
+
+    private static final long CHECK_INTERVAL_MS = 250;
+    private static final ScheduledThreadPoolExecutor DEADLINES =
+            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("http-deadlines"));
+
+    static {
+        DEADLINES.setRemoveOnCancelPolicy(true);
+    }
+
+    private final CloseableHttpClient http;
+    private final BoundedRequest request;
+    private final Limits limits;
+    private final Runnable afterwards;
+    private final HttpUriRequestBase message;
+    private volatile long deadlineNanos;
+    private volatile boolean isOverdue;
+
+    private interface BodyReader {
+        byte[] read(int status, HttpEntity entity) throws IOException;
+    }
+
+    BoundedCall(CloseableHttpClient http, BoundedRequest request, Runnable afterwards) {
+        this.http = http;
+        this.request = request;
+        this.limits = request.limits();
+        this.afterwards = afterwards;
+        this.message = new HttpUriRequestBase(request.method(), request.uri());
+    }
+
+    /**
+     * Returns the response, whatever its status.
+     *
+     * @throws PeerLimitException if it exceeds a limit
+     */
+    public Reply send() throws IOException {
+        return exchange((status, entity) -> {
+            if (status >= 300) {
+                return read(entity, MAX_ERROR_BYTES);
+            }
+            if (entity.getContentLength() > limits.maxBodyBytes()) {
+                throw bodyTooLong();
+            }
+            return checkLength(read(entity, limits.maxBodyBytes() + 1));
+        });
+    }
+
+    /** Like {@link #send}, but ignores the body, also one that is broken or endless. */
+    public int sendForStatus() throws IOException {
+        return exchange((status, entity) -> {
+                    // Reading a short body saves the connection for the next request.
+                    if (entity.getContentLength() >= 0 && entity.getContentLength() < MAX_ERROR_BYTES) {
+                        try {
+                            return read(entity, MAX_ERROR_BYTES);
+                        } catch (IOException e) {
+                            // The status has arrived.
+                        }
+                    }
+                    return new byte[0];
+                })
+                .status();
+    }
+
+    /** Returns the body of a reply to this call that has the Content-Encoding gzip. The limit applies to the result too. */
+    public byte[] gunzip(Reply reply) throws IOException {
+        try (InputStream plain = new GZIPInputStream(new ByteArrayInputStream(reply.body()))) {
+            return reply.status() >= 300
+                    ? plain.readNBytes(MAX_ERROR_BYTES)
+                    : checkLength(plain.readNBytes(limits.maxBodyBytes() + 1));
+        }
+    }
+
+    /** Makes the sending thread fail with an IOException. Does nothing once the response has been read to its end. */
+    public void abort() {
+        message.cancel();
+    }
+
+    private Reply exchange(BodyReader reader) throws IOException {
+        HttpClientContext context = compose();
+        deadlineNanos = System.nanoTime() + limits.time().toNanos();
+        ScheduledFuture<?> watch = DEADLINES.scheduleWithFixedDelay(
+                this::abortIfOverdue, CHECK_INTERVAL_MS, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+        ClassicHttpResponse response = null;
+        try {
+            response = http.executeOpen(null, message, context);
+            HttpEntity entity = response.getEntity();
+            return new Reply(
+                    response.getCode(),
+                    Arrays.stream(response.getHeaders())
+                            .map(header -> Map.entry(header.getName(), header.getValue()))
+                            .toList(),
+                    entity == null ? new byte[0] : reader.read(response.getCode(), entity));
+        } catch (IOException e) {
+            throw explain(e, response != null);
+        } catch (IllegalStateException e) {
+            // HttpClient reports an abort between two of its steps in this way.
+            throw explain(new IOException(e.getMessage(), e), response != null);
+        } finally {
+            watch.cancel(false);
+            // Closing alone would read the rest of the body.
+            abort();
+            Closer.closeQuietly(response);
+            afterwards.run();
+        }
+    }
+
+    @SuppressWarnings("deprecation") // The replacement of setConnectTimeout applies to a whole client.
+    private HttpClientContext compose() {
+        request.headers().forEach(message::addHeader);
+        message.removeHeaders(HttpHeaders.CONTENT_LENGTH);
+        request.body()
+                .ifPresent(body ->
+                        message.setEntity(new EntityTemplate(body.length(), null, null, out -> write(body, out))));
+        HttpClientContext context = HttpClientContext.create();
+        RequestConfig.Builder config = RequestConfig.custom()
+                .setConnectionRequestTimeout(Timeout.of(limits.connect()))
+                .setConnectTimeout(Timeout.of(limits.connect()))
+                .setResponseTimeout(Timeout.of(limits.silence()))
+                .setAuthenticationEnabled(false)
+                // Some proxies refuse the offer to upgrade plain HTTP to TLS.
+                .setProtocolUpgradeEnabled(false);
+        request.proxy().ifPresent(proxy -> {
+            config.setProxy(new HttpHost(proxy.host(), proxy.port()))
+                    .setAuthenticationEnabled(!proxy.user().isEmpty());
+            context.setCredentialsProvider(CredentialsProviderBuilder.create()
+                    .add(
+                            new AuthScope(proxy.host(), proxy.port()),
+                            proxy.user(),
+                            proxy.password().toCharArray())
+                    .build());
+        });
+        message.setConfig(config.build());
+        return context;
+    }
+
+    private void write(Body body, OutputStream out) throws IOException {
+        var metered = new OutputStream() {
+            long written;
+
+            @Override
+            public void write(int value) throws IOException {
+                write(new byte[] {(byte) value}, 0, 1);
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                for (int done = 0; done < length; done += STEP_BYTES) {
+                    int step = Math.min(STEP_BYTES, length - done);
+                    out.write(bytes, offset + done, step);
+                    earnTime(step);
+                }
+                written += length;
+            }
+        };
+        body.source().writeTo(metered);
+        if (metered.written < body.length()) {
+            throw new EOFException("the content has only " + metered.written + " of its " + body.length() + " bytes");
+        }
+    }
+
+    /** Reads at most a number of bytes. Reaching the end of the body gives the connection back to the pool. */
+    private byte[] read(HttpEntity entity, int maxBytes) throws IOException {
+        InputStream in = entity.getContent();
+        long announced = entity.getContentLength();
+        byte[] bytes = new byte[(int) Math.min(maxBytes, announced < 0 ? STEP_BYTES : announced)];
+        int length = 0;
+        while (length < maxBytes) {
+            if (length == announced) {
+                in.close();
+                break;
+            }
+            if (length == bytes.length) {
+                bytes = Arrays.copyOf(bytes, (int) Math.min(maxBytes, 2L * length));
+            }
+            int count = in.read(bytes, length, bytes.length - length);
+            if (count < 0) {
+                break;
+            }
+            length += count;
+            earnTime(count);
+        }
+        return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
+    }
+
+    private byte[] checkLength(byte[] body) throws PeerLimitException {
+        if (body.length > limits.maxBodyBytes()) {
+            throw bodyTooLong();
+        }
+        return body;
+    }
+
+    private PeerLimitException bodyTooLong() {
+        return tooMuch("a body of more than " + ByteSize.format(limits.maxBodyBytes()));
+    }
+
+    private PeerLimitException tooMuch(String what) {
+        return new PeerLimitException(request.peer() + " answered with " + what);
+    }
+
+    private void earnTime(int bytes) {
+        if (limits.minBytesPerSecond() > 0) {
+            long now = System.nanoTime();
+            long left = deadlineNanos - now + TimeUnit.SECONDS.toNanos(bytes) / limits.minBytesPerSecond();
+            deadlineNanos = now + Math.min(left, limits.time().toNanos());
+        }
+    }
+
+    private void abortIfOverdue() {
+        if (System.nanoTime() - deadlineNanos > 0) {
+            isOverdue = true;
+            abort();
+        }
+    }
+
+    private IOException explain(IOException failure, boolean hasHead) {
+        if (isOverdue) {
+            String time = DurationText.format(limits.time());
+            return new PeerLimitException(request.peer()
+                    + (limits.minBytesPerSecond() == 0
+                            ? " did not finish its answer within " + time
+                            : " fell " + time + " behind a rate of " + ByteSize.format(limits.minBytesPerSecond())
+                                    + "/s"));
+        }
+        if (failure instanceof MessageConstraintException) {
+            return tooMuch(
+                    hasHead
+                            ? "more than " + BoundedConnection.MAX_TRAILERS
+                                    + " trailers, or a chunk header or trailer of more than "
+                                    + ByteSize.format(BoundedConnection.MAX_LINE_BYTES)
+                            : Reasons.of(failure));
+        }
+        // HttpCore quotes some malformed headers in full.
+        String reason = Reasons.of(failure);
+        String harmless = Reasons.foreign(reason);
+        return harmless.equals(reason) ? failure : new IOException(harmless);
+    }
+}

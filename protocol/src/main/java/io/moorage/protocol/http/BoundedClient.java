@@ -1,0 +1,171 @@
+package io.moorage.protocol.http;
+
+import com.google.common.base.Suppliers;
+import io.moorage.protocol.DaemonThreads;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.apache.hc.client5.http.SystemDefaultDnsResolver;
+import org.apache.hc.client5.http.config.ConnectionConfig;
+import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
+import org.apache.hc.client5.http.impl.classic.HttpClients;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManager;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
+import org.apache.hc.client5.http.impl.routing.DefaultRoutePlanner;
+import org.apache.hc.client5.http.impl.routing.SystemDefaultRoutePlanner;
+import org.apache.hc.client5.http.routing.HttpRoutePlanner;
+import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
+import org.apache.hc.client5.http.ssl.HostnameVerificationPolicy;
+import org.apache.hc.core5.io.CloseMode;
+import org.apache.hc.core5.ssl.SSLContexts;
+import org.apache.hc.core5.util.TimeValue;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * An HTTP/1.1 client for servers that may be broken. No response takes more memory or time than its request allows. Thread-safe.
+ *
+ * <p>The JDK's clients cannot do that: they read any number of 1xx responses and trailers, and a URL connection cannot be aborted while
+ * its body drips in. Here {@link BoundedConnection} limits the head and the framing, and {@link BoundedCall} the body and the time.
+ *
+ * <p>A request is sent once, and no redirect is followed. Idle connections close by themselves, so a client need not be closed.
+ */
+@NullMarked
+public final class BoundedClient implements AutoCloseable {
+    private static final TimeValue MAX_IDLE = TimeValue.ofSeconds(5);
+
+    /** The check whether the peer has closed a connection takes 1 ms, which a busy client should not pay. */
+    private static final TimeValue CHECK_AFTER_IDLE = TimeValue.ofMilliseconds(20);
+
+    private static final Executor SWEEPS = CompletableFuture.delayedExecutor(
+            MAX_IDLE.toSeconds(),
+            TimeUnit.SECONDS,
+            Executors.newCachedThreadPool(DaemonThreads.named("http-idle-connections")));
+
+    /** A whole response. The body of one that is not successful ends after 64 KiB. */
+    @SuppressWarnings("ArrayRecordComponent") // A body may have many MiB, and is not copied.
+    public record Reply(int status, List<Map.Entry<String, String>> headers, byte[] body) {
+        public Optional<String> header(String name) {
+            return headers.stream()
+                    .filter(header -> header.getKey().equalsIgnoreCase(name))
+                    .map(Map.Entry::getValue)
+                    .findFirst();
+        }
+    }
+
+    /** The peer has exceeded a limit. The message names both. A retry would most likely do the same. */
+    public static final class PeerLimitException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        PeerLimitException(String message) {
+            super(message);
+        }
+    }
+
+    /** Finds the addresses to which a client may connect. */
+    @FunctionalInterface
+    public interface Resolver {
+        InetAddress[] resolve(String host) throws UnknownHostException;
+    }
+
+    private record Pool(PoolingHttpClientConnectionManager connections, CloseableHttpClient http) {}
+
+    /** Made at its first use: setting up TLS would delay the start of every server. */
+    private final Supplier<Pool> pool;
+
+    private final AtomicBoolean isSweepDue = new AtomicBoolean();
+    private volatile boolean wasUsed;
+
+    private BoundedClient(Supplier<Pool> pool) {
+        this.pool = Suppliers.memoize(pool::get);
+    }
+
+    /** Returns a client that trusts the JDK's CAs, and uses the proxy of its system properties. */
+    public static BoundedClient create() {
+        return withSystemProxy(SSLContexts::createSystemDefault);
+    }
+
+    /** Like {@link #create}, with other CAs. */
+    public static BoundedClient trusting(SSLContext tls) {
+        return withSystemProxy(() -> tls);
+    }
+
+    private static BoundedClient withSystemProxy(Supplier<SSLContext> tls) {
+        // Calls block, so the callers' threads limit the connections.
+        return new BoundedClient(() ->
+                newPool(tls.get(), InetAddress::getAllByName, new SystemDefaultRoutePlanner(null), Integer.MAX_VALUE));
+    }
+
+    /** Returns a client that trusts the JDK's CAs, uses no proxy, and connects only to the addresses that a resolver gives. */
+    public static BoundedClient restrictedTo(Resolver resolver, int maxConnections) {
+        return new BoundedClient(
+                () -> newPool(SSLContexts.createDefault(), resolver, new DefaultRoutePlanner(null), maxConnections));
+    }
+
+    private static Pool newPool(SSLContext tls, Resolver resolver, HttpRoutePlanner routes, int maxConnections) {
+        PoolingHttpClientConnectionManager connections = PoolingHttpClientConnectionManagerBuilder.create()
+                .setConnectionFactory(unbound -> new BoundedConnection())
+                .setTlsSocketStrategy(new DefaultClientTlsStrategy(tls, HostnameVerificationPolicy.BUILTIN, null))
+                .setDnsResolver(new SystemDefaultDnsResolver() {
+                    @Override
+                    public InetAddress[] resolve(String host) throws UnknownHostException {
+                        return resolver.resolve(host);
+                    }
+                })
+                .setMaxConnTotal(maxConnections)
+                .setMaxConnPerRoute(maxConnections)
+                .setDefaultConnectionConfig(ConnectionConfig.custom()
+                        .setValidateAfterInactivity(CHECK_AFTER_IDLE)
+                        .build())
+                .build();
+        return new Pool(
+                connections,
+                HttpClients.custom()
+                        .setConnectionManager(connections)
+                        .setRoutePlanner(routes)
+                        .disableRedirectHandling()
+                        .disableAutomaticRetries()
+                        .disableCookieManagement()
+                        .disableAuthCaching()
+                        .disableConnectionState()
+                        .disableContentCompression()
+                        .setUserAgent("moorage")
+                        .build());
+    }
+
+    /** Returns a call that has not started. */
+    public BoundedCall prepare(BoundedRequest request) {
+        wasUsed = true;
+        return new BoundedCall(pool.get().http(), request, this::scheduleSweep);
+    }
+
+    private void scheduleSweep() {
+        if (isSweepDue.compareAndSet(false, true)) {
+            SWEEPS.execute(() -> {
+                isSweepDue.set(false);
+                PoolingHttpClientConnectionManager connections = pool.get().connections();
+                connections.closeIdle(MAX_IDLE);
+                if (connections.getTotalStats().getAvailable() > 0) {
+                    scheduleSweep();
+                }
+            });
+        }
+    }
+
+    /** Ends the running calls. The client cannot be used afterwards. */
+    @Override
+    public void close() {
+        if (wasUsed) {
+            pool.get().http().close(CloseMode.IMMEDIATE);
+        }
+    }
+}
