@@ -1,16 +1,17 @@
 package io.moorage.api.feed;
 
-import com.google.common.base.Suppliers;
+import com.google.common.collect.ImmutableListMultimap;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.kv.ChangeJson;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.http.BoundedClient;
+import io.moorage.protocol.http.BoundedRequest;
+import io.moorage.protocol.http.BoundedRequest.Body;
+import io.moorage.protocol.http.BoundedRequest.Limits;
 import io.moorage.protocol.v1.Change;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.URI;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,24 +19,8 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.Optional;
 import javax.crypto.Mac;
-import org.apache.hc.client5.http.DnsResolver;
-import org.apache.hc.client5.http.classic.methods.HttpPost;
-import org.apache.hc.client5.http.config.ConnectionConfig;
-import org.apache.hc.client5.http.config.RequestConfig;
-import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
-import org.apache.hc.client5.http.impl.classic.HttpClients;
-import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
-import org.apache.hc.core5.http.ClassicHttpResponse;
-import org.apache.hc.core5.http.ContentType;
-import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
-import org.apache.hc.core5.io.CloseMode;
-import org.apache.hc.core5.util.Timeout;
 
 /**
  * Sends changes to a webhook's receiver, which confirms them with a 2xx status. The request is signed: the signature is the
@@ -43,59 +28,17 @@ import org.apache.hc.core5.util.Timeout;
  * replayed requests. Thread-safe.
  */
 final class WebhookSender implements AutoCloseable {
-    private static final Duration TIMEOUT = Duration.ofSeconds(15);
+    /** Only the status counts, so the body needs no limit. */
+    private static final Limits LIMITS =
+            new Limits(Duration.ofSeconds(5), Duration.ofSeconds(15), Duration.ofSeconds(30), 0, 0);
 
     private static final int CONNECTIONS = 16;
 
-    /** Made at its first use: setting up TLS would delay the start of every server. */
-    private final Supplier<CloseableHttpClient> http;
-
-    private volatile boolean wasUsed;
-
-    /** Aborts requests after twice the timeout, because a receiver that sends single bytes never lets the socket time out. */
-    private final ScheduledExecutorService deadlines =
-            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("webhook-deadlines"));
+    /** Follows no redirect, which could lead to an address that is refused. */
+    private final BoundedClient http;
 
     WebhookSender(ReceiverAddresses addresses) {
-        this.http = Suppliers.memoize(() -> newClient(addresses));
-    }
-
-    private CloseableHttpClient newClient(ReceiverAddresses addresses) {
-        wasUsed = true;
-        Timeout connect = Timeout.ofSeconds(5);
-        Timeout silence = Timeout.of(TIMEOUT);
-        return HttpClients.custom()
-                .setConnectionManager(PoolingHttpClientConnectionManagerBuilder.create()
-                        .setDnsResolver(new DnsResolver() {
-                            @Override
-                            public InetAddress[] resolve(String host) throws UnknownHostException {
-                                return addresses.resolve(host);
-                            }
-
-                            @Override
-                            public String resolveCanonicalHostname(String host) {
-                                return host;
-                            }
-                        })
-                        .setMaxConnTotal(CONNECTIONS)
-                        .setMaxConnPerRoute(CONNECTIONS)
-                        .setDefaultConnectionConfig(ConnectionConfig.custom()
-                                .setConnectTimeout(connect)
-                                .setSocketTimeout(silence)
-                                .build())
-                        .build())
-                .setDefaultRequestConfig(RequestConfig.custom()
-                        .setConnectionRequestTimeout(connect)
-                        .setResponseTimeout(silence)
-                        .build())
-                // A redirect could lead to an address that is refused.
-                .disableRedirectHandling()
-                .disableAutomaticRetries()
-                .disableCookieManagement()
-                .disableAuthCaching()
-                .disableContentCompression()
-                .setUserAgent("moorage-webhook")
-                .build();
+        this.http = BoundedClient.restrictedTo(addresses::resolve, CONNECTIONS);
     }
 
     /**
@@ -122,22 +65,19 @@ final class WebhookSender implements AutoCloseable {
             }
             byte[] body = HttpExchange.JSON.writeValueAsBytes(json);
             String timestamp = Long.toString(Instant.now().getEpochSecond());
-            HttpPost request = new HttpPost(URI.create(receiver.url()));
-            request.setHeader("X-Moorage-Volume", volume);
-            request.setHeader("X-Moorage-Webhook", name);
-            request.setHeader("X-Moorage-Delivery", id);
-            request.setHeader("X-Moorage-Timestamp", timestamp);
-            request.setHeader("X-Moorage-Signature", "sha256=" + sign(receiver.secret(), timestamp, body));
-            request.setEntity(new ByteArrayEntity(body, ContentType.APPLICATION_JSON));
-            ScheduledFuture<?> deadline =
-                    deadlines.schedule(request::abort, 2 * TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-            // Leaves the body unread: only the status counts.
-            try (ClassicHttpResponse response = http.get().executeOpen(null, request, null)) {
-                int status = response.getCode();
-                return status >= 200 && status < 300 ? "" : "the receiver answered with status " + status;
-            } finally {
-                deadline.cancel(false);
-            }
+            ImmutableListMultimap<String, String> headers = ImmutableListMultimap.<String, String>builder()
+                    .put("User-Agent", "moorage-webhook")
+                    .put("Content-Type", "application/json; charset=UTF-8")
+                    .put("X-Moorage-Volume", volume)
+                    .put("X-Moorage-Webhook", name)
+                    .put("X-Moorage-Delivery", id)
+                    .put("X-Moorage-Timestamp", timestamp)
+                    .put("X-Moorage-Signature", "sha256=" + sign(receiver.secret(), timestamp, body))
+                    .build();
+            int status = http.prepare(new BoundedRequest(
+                            "POST", URI.create(receiver.url()), headers, Optional.of(Body.of(body)), LIMITS))
+                    .sendForStatus();
+            return status >= 200 && status < 300 ? "" : "the receiver answered with status " + status;
         } catch (IOException e) {
             return "cannot reach the receiver: " + Reasons.of(e);
         }
@@ -161,9 +101,6 @@ final class WebhookSender implements AutoCloseable {
 
     @Override
     public void close() {
-        deadlines.shutdownNow();
-        if (wasUsed) {
-            http.get().close(CloseMode.IMMEDIATE);
-        }
+        http.close();
     }
 }

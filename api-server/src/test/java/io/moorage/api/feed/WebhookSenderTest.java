@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.moorage.api.config.IpRange;
 import io.moorage.protocol.v1.Change;
+import io.moorage.testkit.EndlessServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -75,14 +76,24 @@ class WebhookSenderTest {
         assertThat(received).hasSize(1);
     }
 
+    @Test
+    void readsOnlyTheStatusOfAnEndlessAnswer() throws Exception {
+        ReceiverAddresses addresses = new ReceiverAddresses(
+                List.of(IpRange.parse("127.0.0.0/8").orElseThrow()), host -> new InetAddress[] {HERE});
+        try (WebhookSender sender = new WebhookSender(addresses);
+                EndlessServer body = new EndlessServer(EndlessServer.OK + "\r\n", "a");
+                EndlessServer headers = new EndlessServer(EndlessServer.OK, "A: a\r\n")) {
+            assertThat(sendTo(sender, body.endpoint())).isEmpty();
+            assertThat(sendTo(sender, headers.endpoint())).contains(headers.authority(), "more than 4096 headers");
+        }
+    }
+
     private String send(WebhookSender sender, String path) {
-        Webhook webhook = new Webhook(
-                "http://receiver.example:" + port() + path,
-                "0123456789abcdef",
-                "",
-                Webhook.CHANGES,
-                null,
-                List.of("ann"));
+        return sendTo(sender, "http://receiver.example:" + port() + path);
+    }
+
+    private static String sendTo(WebhookSender sender, String url) {
+        Webhook webhook = new Webhook(url, "0123456789abcdef", "", Webhook.CHANGES, null, List.of("ann"));
         return sender.send("v", "h", webhook, "1", new ArrayList<>(List.of(Change.getDefaultInstance())));
     }
 

@@ -193,7 +193,10 @@ public final class CodeFlow {
                 throw unavailable(issuer, Reasons.of(e));
             }
             // Groups only add rights, and some issuers have none.
-            LOG.warn("cannot ask issuer '{}' for the groups of a user: {}", issuer.url(), Reasons.of(e));
+            LOG.warn(
+                    "cannot ask issuer '{}' for the groups of a user: {}",
+                    issuer.url(),
+                    Reasons.foreign(Reasons.of(e)));
             return claims;
         }
         if (info.isEmpty()) {
@@ -249,7 +252,8 @@ public final class CodeFlow {
 
     private static MoorageException unavailable(OidcIssuer issuer, String reason) {
         return new MoorageException(
-                ErrorCode.ERROR_CODE_UNAVAILABLE, "cannot sign in at issuer '" + issuer.url() + "': " + reason);
+                ErrorCode.ERROR_CODE_UNAVAILABLE,
+                "cannot sign in at issuer '" + issuer.url() + "': " + Reasons.foreign(reason));
     }
 
     private String draw() {

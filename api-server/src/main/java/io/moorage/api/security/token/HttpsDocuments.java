@@ -1,14 +1,20 @@
 package io.moorage.api.security.token;
 
+import com.google.common.collect.ImmutableListMultimap;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.http.BoundedClient;
+import io.moorage.protocol.http.BoundedClient.Reply;
+import io.moorage.protocol.http.BoundedRequest;
+import io.moorage.protocol.http.BoundedRequest.Body;
+import io.moorage.protocol.http.BoundedRequest.Limits;
 import io.moorage.protocol.tls.CaCertificates;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.URL;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import javax.net.ssl.HttpsURLConnection;
+import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -17,9 +23,8 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class HttpsDocuments implements TokenVerifier.Documents {
-    private static final int CONNECT_TIMEOUT_MS = 3000;
-    private static final int READ_TIMEOUT_MS = 3000;
-    private static final int MAX_BYTES = 256 * 1024;
+    private static final Limits LIMITS =
+            new Limits(Duration.ofSeconds(3), Duration.ofSeconds(3), Duration.ofSeconds(10), 0, 256 << 10);
 
     private final String caCertificates;
 
@@ -35,70 +40,61 @@ final class HttpsDocuments implements TokenVerifier.Documents {
 
     /** Gets a document with a header Authorization, unless that is empty. */
     String get(String url, String authorization) throws IOException {
-        HttpsURLConnection connection = open(url, authorization);
-        try {
-            if (connection.getResponseCode() / 100 != 2) {
-                throw new IOException("HTTP " + connection.getResponseCode() + " for " + url);
-            }
-            return read(connection.getInputStream());
-        } finally {
-            connection.disconnect();
+        Reply reply = send("GET", url, Optional.empty(), authorization);
+        if (reply.status() / 100 != 2) {
+            throw refused(url, reply);
         }
+        return new String(reply.body(), StandardCharsets.UTF_8);
     }
 
     /** Posts a form. Returns the document of a refusal too, because it has the reason (RFC 6749, section 5.2). */
     String post(String url, String form, String authorization) throws IOException {
-        HttpsURLConnection connection = open(url, authorization);
-        try {
-            connection.setDoOutput(true);
-            connection.setRequestProperty("Content-Type", "application/x-www-form-urlencoded");
-            try (OutputStream body = connection.getOutputStream()) {
-                body.write(form.getBytes(StandardCharsets.UTF_8));
-            }
-            InputStream answer =
-                    connection.getResponseCode() < 400 ? connection.getInputStream() : connection.getErrorStream();
-            if (answer == null) {
-                throw new IOException("HTTP " + connection.getResponseCode() + " for " + url);
-            }
-            return read(answer);
-        } finally {
-            connection.disconnect();
+        Reply reply = send("POST", url, Optional.of(Body.of(form.getBytes(StandardCharsets.UTF_8))), authorization);
+        if (reply.status() >= 400 && reply.body().length == 0) {
+            throw refused(url, reply);
         }
+        return new String(reply.body(), StandardCharsets.UTF_8);
     }
 
-    private HttpsURLConnection open(String url, String authorization) throws IOException {
-        if (!url.startsWith("https://")) {
-            throw new IOException("'" + url + "' must be an https URL");
+    private static IOException refused(String url, Reply reply) {
+        return new IOException("HTTP " + reply.status() + " for " + Reasons.foreign(url));
+    }
+
+    private Reply send(String method, String url, Optional<Body> form, String authorization) throws IOException {
+        ImmutableListMultimap.Builder<String, String> headers = ImmutableListMultimap.builder();
+        headers.put("Accept", "*/*").put("Connection", "close");
+        if (form.isPresent()) {
+            headers.put("Content-Type", "application/x-www-form-urlencoded");
         }
-        HttpsURLConnection connection = (HttpsURLConnection) new URL(url).openConnection();
-        connection.setConnectTimeout(CONNECT_TIMEOUT_MS);
-        connection.setReadTimeout(READ_TIMEOUT_MS);
-        connection.setInstanceFollowRedirects(false);
         if (!authorization.isEmpty()) {
-            // The JDK would quote a malformed value in its exception.
             if (!authorization.matches("[ -~]+")) {
-                throw new IOException("the credentials for " + url + " do not fit into a header");
+                throw new IOException("the credentials for " + Reasons.foreign(url) + " do not fit into a header");
             }
-            connection.setRequestProperty("Authorization", authorization);
+            headers.put("Authorization", authorization);
         }
-        if (!caCertificates.isEmpty()) {
-            try {
-                connection.setSSLSocketFactory(
-                        CaCertificates.context(caCertificates).getSocketFactory());
-            } catch (GeneralSecurityException e) {
-                throw new IOException("the issuer's CA certificates cannot be used: " + Reasons.of(e), e);
-            }
-        }
-        return connection;
+        return newClient()
+                .prepare(new BoundedRequest(method, parse(url), headers.build(), form, LIMITS))
+                .send();
     }
 
-    private static String read(InputStream answer) throws IOException {
-        try (answer) {
-            byte[] bytes = answer.readNBytes(MAX_BYTES + 1);
-            if (bytes.length > MAX_BYTES) {
-                throw new IOException("the document has more than " + MAX_BYTES + " bytes");
+    private static URI parse(String url) throws IOException {
+        try {
+            if (url.startsWith("https://")) {
+                return new URI(url);
             }
-            return new String(bytes, StandardCharsets.UTF_8);
+        } catch (URISyntaxException e) {
+            // Its message quotes the whole text.
+        }
+        throw new IOException("'" + Reasons.foreign(url) + "' must be an https URL");
+    }
+
+    private BoundedClient newClient() throws IOException {
+        try {
+            return caCertificates.isEmpty()
+                    ? BoundedClient.create()
+                    : BoundedClient.trusting(CaCertificates.context(caCertificates));
+        } catch (GeneralSecurityException e) {
+            throw new IOException("the issuer's CA certificates cannot be used: " + Reasons.of(e), e);
         }
     }
 }

@@ -5,6 +5,7 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.moorage.api.security.token.TokenVerifier.OidcIssuer;
 import io.moorage.protocol.PercentCoding;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.text.ParseException;
@@ -45,7 +46,8 @@ final class IssuerClient {
         this.https = new HttpsDocuments(issuer.caCertificates());
         this.discovery = JSONObjectUtils.parse(https.get(TokenIssuer.discoveryUrl(issuer.url())));
         if (!issuer.url().equals(discovery.get("issuer"))) {
-            throw new IOException("its discovery document is that of issuer '" + discovery.get("issuer") + "'");
+            throw new IOException(
+                    "its discovery document is that of issuer '" + Reasons.foreign(discovery.get("issuer")) + "'");
         }
     }
 
@@ -90,7 +92,7 @@ final class IssuerClient {
                 .map(Object::toString)
                 .collect(Collectors.joining(": "));
         throw InvalidTokenException.invalid("the issuer gave no ID token ("
-                + (secret.isEmpty() ? reason : reason.replace(secret, "...")) + "); " + remedy(reason));
+                + Reasons.foreign(secret.isEmpty() ? reason : reason.replace(secret, "...")) + "); " + remedy(reason));
     }
 
     private String remedy(String reason) {

@@ -22,6 +22,7 @@ import com.nimbusds.jwt.proc.DefaultJWTProcessor;
 import com.nimbusds.jwt.proc.ExpiredJWTException;
 import io.moorage.api.security.token.TokenVerifier.Documents;
 import io.moorage.client.MoorageException;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import java.io.IOException;
 import java.text.ParseException;
@@ -201,7 +202,7 @@ final class TokenIssuer {
             hasKeys = true;
             return keys;
         } catch (IOException | ParseException e) {
-            LOG.warn("cannot fetch the keys of {}: {}", description, e.getMessage());
+            LOG.warn("cannot fetch the keys of {}: {}", description, Reasons.foreign(e.getMessage()));
             throw new JWKSetUnavailableException("cannot fetch the keys of " + description, e);
         }
     }

@@ -93,6 +93,18 @@ class CodeFlowTest {
     }
 
     @Test
+    void aLongDocumentIsRefusedAndForeignTextIsCut() {
+        issuer.announce("token_endpoint", "https://" + "a\nb".repeat(1000));
+        assertThatThrownBy(this::signIn)
+                .message()
+                .contains("a b")
+                .doesNotContain("\n")
+                .hasSizeLessThan(1100);
+        issuer.announce("padding", "a".repeat(256 << 10));
+        assertThatThrownBy(this::signIn).hasMessageContainingAll(server.issuer().url(), "more than 256.0 KiB");
+    }
+
+    @Test
     void theAnswerOfAnotherIssuerIsRefusedInEveryOrderAndWithOrWithoutIss() throws Exception {
         try (TestIssuer.Server partner =
                 new TestIssuer.Server(AUTHORITY, Files.createDirectory(directory.resolve("partner")))) {
