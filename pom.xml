@@ -65,8 +65,6 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <azure-blob.version>12.35.0</azure-blob.version>
-    <!-- One that is built with the same minor version of azure-core. -->
-    <azure-http.version>1.1.4</azure-http.version>
     <azure-identity.version>1.18.4</azure-identity.version>
     <google-api-client.version>2.9.2</google-api-client.version>
     <google-auth.version>1.57.0</google-auth.version>
@@ -437,11 +435,6 @@
         <groupId>com.azure</groupId>
         <artifactId>azure-storage-blob</artifactId>
         <version>${azure-blob.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.azure</groupId>
-        <artifactId>azure-core-http-jdk-httpclient</artifactId>
-        <version>${azure-http.version}</version>
       </dependency>
       <dependency>
         <groupId>com.azure</groupId>

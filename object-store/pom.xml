@@ -22,7 +22,7 @@
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>s3</artifactId>
       <exclusions>
-        <!-- Connections of the JDK do for uploads of 16 MiB. -->
+        <!-- AwsTransport replaces the HTTP clients. -->
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>netty-nio-client</artifactId>
@@ -34,23 +34,15 @@
       </exclusions>
     </dependency>
     <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>url-connection-client</artifactId>
-    </dependency>
-    <dependency>
       <groupId>com.azure</groupId>
       <artifactId>azure-storage-blob</artifactId>
       <exclusions>
-        <!-- It needs another version of Netty than gRPC. The JDK's HTTP client replaces it. -->
+        <!-- AzureTransport replaces the HTTP client. -->
         <exclusion>
           <groupId>com.azure</groupId>
           <artifactId>azure-core-http-netty</artifactId>
         </exclusion>
       </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>com.azure</groupId>
-      <artifactId>azure-core-http-jdk-httpclient</artifactId>
     </dependency>
     <!-- Workload identity. It needs neither other HTTP clients nor the token caches of desktops. -->
     <dependency>
@@ -93,7 +85,7 @@
       <groupId>com.google.auth</groupId>
       <artifactId>google-auth-library-oauth2-http</artifactId>
       <exclusions>
-        <!-- Connections of the JDK replace Apache's client. -->
+        <!-- GoogleTransport replaces the HTTP client. -->
         <exclusion>
           <groupId>org.apache.httpcomponents</groupId>
           <artifactId>*</artifactId>
@@ -104,7 +96,7 @@
       <groupId>com.google.api-client</groupId>
       <artifactId>google-api-client</artifactId>
       <exclusions>
-        <!-- Connections of the JDK replace Apache's client. -->
+        <!-- GoogleTransport replaces the HTTP client. -->
         <exclusion>
           <groupId>org.apache.httpcomponents</groupId>
           <artifactId>*</artifactId>

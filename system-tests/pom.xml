@@ -37,6 +37,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>url-connection-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- For the asynchronous S3 client. -->
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>netty-nio-client</artifactId>

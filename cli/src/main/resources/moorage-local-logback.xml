@@ -24,8 +24,8 @@
   <logger name="com.networknt" level="ERROR"/>
   <!-- Warns at each start that the custom resources have an alpha version. -->
   <logger name="io.fabric8.kubernetes.client.dsl.internal.VersionUsageUtils" level="ERROR"/>
-  <!-- Warns for every request that the JDK sets Content-Length itself. -->
-  <logger name="com.azure.core.http.jdk.httpclient" level="ERROR"/>
+  <!-- Its debug log has URLs, and so SAS tokens. -->
+  <logger name="org.apache.hc" level="INFO"/>
   <!-- Logs every refusal that it throws, also the expected ones under a retention policy. -->
   <logger name="com.azure.storage.blob.specialized.BlobClientBase" level="OFF"/>
   <root level="INFO">

@@ -6,8 +6,8 @@
   </appender>
   <logger name="io.grpc" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
-  <!-- Warns for every request that the JDK sets Content-Length itself. -->
-  <logger name="com.azure.core.http.jdk.httpclient" level="ERROR"/>
+  <!-- Its debug log has URLs, and so SAS tokens. -->
+  <logger name="org.apache.hc" level="INFO"/>
   <!-- Logs every refusal that it throws, also the expected ones under a retention policy. -->
   <logger name="com.azure.storage.blob.specialized.BlobClientBase" level="OFF"/>
   <root level="${LOG_LEVEL:-INFO}">

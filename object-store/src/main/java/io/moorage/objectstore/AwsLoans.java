@@ -5,6 +5,7 @@ import com.google.common.base.Ascii;
 import com.google.common.collect.ImmutableMap;
 import io.moorage.objectstore.TargetLocation.Credential;
 import io.moorage.objectstore.WorkloadIdentity.WebIdentity;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -87,7 +88,7 @@ final class AwsLoans {
             String caller = sts.getCallerIdentity().arn();
             Matcher parts = SESSION_ARN.matcher(caller);
             if (!parts.matches()) {
-                throw new IOException(caller + " is not the session of an IAM role; " + Loan.REMEDY);
+                throw new IOException(Reasons.foreign(caller) + " is not the session of an IAM role; " + Loan.REMEDY);
             }
             String role = "arn:" + parts.group(1) + ":iam::" + parts.group(2) + ":role/" + parts.group(3);
             String policy = policy(role, location);

@@ -9,6 +9,7 @@ import com.azure.storage.blob.sas.BlobContainerSasPermission;
 import com.azure.storage.blob.sas.BlobServiceSasSignatureValues;
 import com.azure.storage.common.sas.SasProtocol;
 import io.moorage.objectstore.TargetLocation.Credential;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.time.OffsetDateTime;
@@ -58,7 +59,7 @@ final class AzureLoans {
         } catch (GeneralSecurityException | RuntimeException e) {
             // The library has no common exception type for errors of the network.
             String why = e instanceof BlobStorageException refusal
-                    ? refusal.getErrorCode() + " (status " + refusal.getStatusCode()
+                    ? Reasons.foreign(refusal.getErrorCode()) + " (status " + refusal.getStatusCode()
                             + "); give the operator the role Storage Blob Delegator on the storage account"
                     : StoreFailures.describe(e) + "; check the endpoint and the operator's identity";
             throw new IOException("Azure issues no user delegation key: " + why + ", or " + Loan.REMEDY, e);

@@ -1,7 +1,7 @@
 package io.moorage.objectstore;
 
 import com.azure.core.credential.TokenCredential;
-import com.azure.core.http.jdk.httpclient.JdkHttpClientBuilder;
+import com.azure.core.http.rest.PagedResponse;
 import com.azure.core.util.BinaryData;
 import com.azure.core.util.Context;
 import com.azure.storage.blob.BlobClient;
@@ -18,24 +18,25 @@ import com.azure.storage.blob.models.BlobStorageException;
 import com.azure.storage.blob.models.ListBlobsOptions;
 import com.azure.storage.blob.options.BlockBlobSimpleUploadOptions;
 import com.azure.storage.common.StorageSharedKeyCredential;
+import com.google.common.base.Strings;
 import io.moorage.objectstore.TargetLocation.Credential;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ObjectLock;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.net.http.HttpClient;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLContext;
 
 /**
  * A repository in a container of Azure Blob Storage. Its object lock is version-level immutability
@@ -75,17 +76,11 @@ final class AzureTarget implements Target {
     /** Returns a builder that lacks only the credentials. */
     static BlobServiceClientBuilder service(TargetLocation location)
             throws RepositoryException, GeneralSecurityException {
-        SSLContext tls = SSLContext.getInstance("TLS");
-        tls.init(null, location.trustManagers().orElse(null), null);
         return new BlobServiceClientBuilder()
                 .endpoint(endpoint(location))
                 // The library defaults to the newest version, which not every region and emulator has yet.
                 .serviceVersion(BlobServiceVersion.V2021_12_02)
-                .httpClient(new JdkHttpClientBuilder(HttpClient.newBuilder()
-                                .version(HttpClient.Version.HTTP_1_1)
-                                .sslContext(tls))
-                        .responseTimeout(TIMEOUT)
-                        .build());
+                .httpClient(AzureTransport.forStore(location.httpClient()));
     }
 
     private static String endpoint(TargetLocation location) throws RepositoryException {
@@ -181,12 +176,22 @@ final class AzureTarget implements Target {
     @Override
     public List<String> listPaths(String directory) throws IOException {
         ListBlobsOptions below = new ListBlobsOptions().setPrefix(prefix + directory + "/");
-        return call(
-                "list " + directory,
-                () -> container.listBlobs(below, TIMEOUT).stream()
+        return call("list " + directory, () -> {
+            List<String> paths = new ArrayList<>();
+            ListingBudget budget = new ListingBudget(IllegalStateException::new);
+            for (PagedResponse<BlobItem> page :
+                    container.listBlobs(below, TIMEOUT).iterableByPage()) {
+                page.getValue().stream()
                         .filter(item -> item.getProperties().getContentLength() > 0)
                         .map(BlobItem::getName)
-                        .toList());
+                        .peek(budget::keep)
+                        .forEach(paths::add);
+                if (!Strings.isNullOrEmpty(page.getContinuationToken())) {
+                    budget.advance(page.getContinuationToken(), page.getValue().isEmpty());
+                }
+            }
+            return paths;
+        });
     }
 
     /**
@@ -255,7 +260,7 @@ final class AzureTarget implements Target {
                         && refusal.getStatusCode() == HttpURLConnection.HTTP_FORBIDDEN) {
                     throw new IOException(
                             "cannot " + action + " in " + url + ", so older files are not protected: "
-                                    + refusal.getErrorCode() + "; " + SAS_REMEDY,
+                                    + Reasons.foreign(refusal.getErrorCode()) + "; " + SAS_REMEDY,
                             refusal);
                 }
                 throw e;
@@ -278,7 +283,7 @@ final class AzureTarget implements Target {
             }
             // The library has no common exception type for errors of the network.
             String why = e instanceof BlobStorageException refusal
-                    ? refusal.getErrorCode() + " (status " + refusal.getStatusCode()
+                    ? Reasons.foreign(refusal.getErrorCode()) + " (status " + refusal.getStatusCode()
                             + "); check the container and the credentials"
                     : StoreFailures.describe(e) + "; check the account and the endpoint";
             throw new IOException("cannot " + action + " in " + this + ": " + why, e);
@@ -287,7 +292,7 @@ final class AzureTarget implements Target {
 
     @Override
     public void close() {
-        // The HTTP client of Java 17 cannot be closed; its thread ends when it is garbage collected.
+        // Idle connections close by themselves.
     }
 
     @Override

@@ -23,9 +23,9 @@ import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.LegacyMd5Plugin;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -68,11 +68,8 @@ final class BucketTarget implements Target {
         if (location.addressing().equals(Optional.of(Addressing.VIRTUAL_HOST))) {
             checkVirtualHost(endpoint);
         }
-        UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder();
-        location.trustManagers().ifPresent(trusted -> http.tlsTrustManagersProvider(() -> trusted));
         S3ClientBuilder builder = S3Client.builder()
-                // The URL connection client holds nothing that must be closed.
-                .httpClient(new WholeAnswerClient(new RefusalReadingClient(http.build())))
+                .httpClient(AwsTransport.forStore(location.httpClient()))
                 .region(Region.of(location.region().orElseGet(() -> defaultRegion(location))))
                 // Follows a store that names another region for the bucket.
                 .crossRegionAccessEnabled(!isGoogle)
@@ -180,7 +177,10 @@ final class BucketTarget implements Target {
                 .bucket(bucket)
                 .prefix(prefix + directory + "/")
                 .build();
-        return call("list " + directory, () -> S3Listing.keys(client, below).toList());
+        ListingBudget budget = new ListingBudget(SdkClientException::create);
+        return call(
+                "list " + directory,
+                () -> S3Listing.keys(client, below).peek(budget::keep).toList());
     }
 
     @Override

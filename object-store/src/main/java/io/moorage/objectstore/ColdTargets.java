@@ -30,7 +30,7 @@ public final class ColdTargets implements ObjectStore.Finder {
 
     private final Locations locations;
 
-    /** A replaced target is not closed: reads may still use it, and it holds nothing but idle connections of the JDK. */
+    /** A replaced target is not closed: reads may still use it, and it holds nothing but idle connections, which close by themselves. */
     private final LoadingCache<ByteString, Opened> opened = Caffeine.newBuilder()
             .maximumSize(100)
             .refreshAfterWrite(Duration.ofSeconds(30))

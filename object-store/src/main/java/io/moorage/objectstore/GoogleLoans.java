@@ -1,6 +1,7 @@
 package io.moorage.objectstore;
 
 import com.google.api.services.storage.StorageScopes;
+import com.google.auth.http.HttpTransportFactory;
 import com.google.auth.oauth2.AccessToken;
 import com.google.auth.oauth2.CredentialAccessBoundary;
 import com.google.auth.oauth2.CredentialAccessBoundary.AccessBoundaryRule;
@@ -13,6 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.ServiceLoader;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -37,6 +39,7 @@ final class GoogleLoans {
             source.refresh();
             AccessToken token = DownscopedCredentials.newBuilder()
                     .setSourceCredential(source)
+                    .setHttpTransportFactory(transport())
                     .setUniverseDomain(source.getUniverseDomain())
                     .setCredentialAccessBoundary(boundary(location.bucket(), location.prefix()))
                     .build()
@@ -52,6 +55,11 @@ final class GoogleLoans {
                             + Loan.REMEDY,
                     e);
         }
+    }
+
+    /** Like the library, prefers a transport that is registered as a service. Tests need that, because the URL of the exchange is fixed. */
+    private static HttpTransportFactory transport() {
+        return ServiceLoader.load(HttpTransportFactory.class).findFirst().orElse(() -> GoogleTransport.FOR_TOKENS);
     }
 
     /** The roles are upper bounds: the token has only those of their permissions that the identity has. */

@@ -7,7 +7,6 @@ import com.google.api.client.http.HttpRequest;
 import com.google.api.client.http.HttpRequestInitializer;
 import com.google.api.client.http.HttpResponseException;
 import com.google.api.client.http.HttpUnsuccessfulResponseHandler;
-import com.google.api.client.http.javanet.NetHttpTransport;
 import com.google.api.client.json.gson.GsonFactory;
 import com.google.api.client.util.DateTime;
 import com.google.api.client.util.ExponentialBackOff;
@@ -37,7 +36,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import javax.net.ssl.SSLContext;
 
 /** A repository in a bucket of Google Cloud Storage, by its JSON API. */
 final class GoogleTarget implements Target {
@@ -61,8 +59,7 @@ final class GoogleTarget implements Target {
         this.url = location.url();
         this.bucket = bucket;
         this.prefix = prefix;
-        SSLContext tls = SSLContext.getInstance("TLS");
-        tls.init(null, location.trustManagers().orElse(null), null);
+        GoogleTransport transport = GoogleTransport.forStore(location.httpClient());
         Optional<String> lent = location.find(Credential.LENT_ACCESS_TOKEN)
                 .filter(token -> location.endpoint().isEmpty());
         this.hasLentToken = lent.isPresent();
@@ -71,12 +68,12 @@ final class GoogleTarget implements Target {
             Authorizer fixed = new Authorizer(
                     request -> request.getHeaders().setAuthorization("Bearer " + lent.get()),
                     (request, response, mayRetry) -> false);
-            this.clientWithScope = scope -> client(location, tls, fixed);
+            this.clientWithScope = scope -> client(location, transport, fixed);
         } else {
             GoogleCredentials credentials = credentials(location);
             this.clientWithScope = scope -> {
                 HttpCredentialsAdapter adapter = new HttpCredentialsAdapter(credentials.createScoped(scope));
-                return client(location, tls, new Authorizer(adapter, adapter));
+                return client(location, transport, new Authorizer(adapter, adapter));
             };
         }
         this.objects =
@@ -86,13 +83,9 @@ final class GoogleTarget implements Target {
     /** Adds a token to each request, and may refresh it after a refusal. */
     private record Authorizer(HttpRequestInitializer signer, HttpUnsuccessfulResponseHandler refresher) {}
 
-    private static Storage client(TargetLocation location, SSLContext tls, Authorizer credentials) {
+    private static Storage client(TargetLocation location, GoogleTransport transport, Authorizer credentials) {
         Storage.Builder storage = new Storage.Builder(
-                        new NetHttpTransport.Builder()
-                                .setSslSocketFactory(tls.getSocketFactory())
-                                .build(),
-                        GsonFactory.getDefaultInstance(),
-                        request -> prepare(request, credentials))
+                        transport, GsonFactory.getDefaultInstance(), request -> prepare(request, credentials))
                 .setApplicationName("moorage");
         endpoint(location).ifPresent(storage::setRootUrl);
         return storage.build();
@@ -109,8 +102,7 @@ final class GoogleTarget implements Target {
         }
         String key = location.require(Credential.SERVICE_ACCOUNT_KEY);
         try {
-            // The CAs of the Secret are for the store, not for Google's token server.
-            return GoogleKeys.credentials(key, endpoint(location), NetHttpTransport::new);
+            return GoogleKeys.credentials(key, endpoint(location), () -> GoogleTransport.FOR_TOKENS);
         } catch (IOException | IllegalArgumentException e) {
             throw new RepositoryException(
                     "the serviceAccountKey for " + location
@@ -191,22 +183,24 @@ final class GoogleTarget implements Target {
     @Override
     public List<String> listPaths(String directory) throws IOException {
         List<String> paths = new ArrayList<>();
+        ListingBudget budget = new ListingBudget(IllegalStateException::new);
         try {
             Storage.Objects.List list =
                     objects.list(bucket).setPrefix(prefix + directory + "/").setFields("items(name),nextPageToken");
             do {
                 Objects page = list.execute();
-                if (page.getItems() != null) {
-                    page.getItems().forEach(object -> paths.add(object.getName()));
-                }
+                List<StorageObject> items = page.getItems() == null ? List.of() : page.getItems();
+                items.stream().map(StorageObject::getName).peek(budget::keep).forEach(paths::add);
                 String next = Strings.emptyToNull(page.getNextPageToken());
-                if (next != null && next.equals(list.getPageToken())) {
-                    throw new IOException("the store sends the same page again and again");
+                if (next != null) {
+                    budget.advance(next, items.isEmpty());
                 }
                 list.setPageToken(next);
             } while (list.getPageToken() != null);
         } catch (IOException e) {
             throw failure("list " + directory, e);
+        } catch (IllegalStateException e) {
+            throw failure("list " + directory, new IOException(e));
         }
         return paths;
     }
@@ -347,7 +341,7 @@ final class GoogleTarget implements Target {
 
     @Override
     public void close() {
-        // The JDK closes idle connections.
+        // Idle connections close by themselves.
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.moorage.objectstore;
 
 import com.google.common.base.Strings;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -26,13 +27,14 @@ public final class S3Listing {
     private S3Listing() {}
 
     /** @param next the request for the following page; empty if the response has no position */
-    private record Page<R, T>(R request, Stream<T> items, boolean isTruncated, Optional<R> next) {
-        Optional<R> following() {
+    private record Page<R, T>(R request, List<T> items, boolean isTruncated, Optional<R> next) {
+        Optional<R> following(ListingBudget budget) {
             Optional<R> further = next.filter(other -> !other.equals(request));
             if (isTruncated && further.isEmpty()) {
                 throw SdkClientException.create("the store cut a listing short, and did not say where it continues;"
                         + " upgrade it to a version with ListObjectsV2, or check the proxy in front of it");
             }
+            further.ifPresent(position -> budget.advance(position, items.isEmpty()));
             return further;
         }
     }
@@ -43,7 +45,7 @@ public final class S3Listing {
             var page = s3.listObjectsV2(request);
             return new Page<>(
                     request,
-                    page.contents().stream().map(S3Object::key),
+                    page.contents().stream().map(S3Object::key).toList(),
                     Objects.equals(page.isTruncated(), true),
                     Optional.ofNullable(Strings.emptyToNull(page.nextContinuationToken()))
                             .map(token -> request.copy(next -> next.continuationToken(token))));
@@ -57,7 +59,7 @@ public final class S3Listing {
             boolean isTruncated = Objects.equals(page.isTruncated(), true);
             return new Page<>(
                     request,
-                    page.uploads().stream(),
+                    page.uploads(),
                     isTruncated,
                     Optional.of(page)
                             .filter(cut -> isTruncated
@@ -70,12 +72,14 @@ public final class S3Listing {
 
     /** Returns all parts of an upload. */
     public static Stream<Part> parts(S3Client s3, ListPartsRequest first) {
+        ListingBudget tags = new ListingBudget(SdkClientException::create);
         return items(first, request -> {
             var page = s3.listParts(request);
+            page.parts().forEach(part -> tags.keep(part.eTag()));
             boolean isTruncated = Objects.equals(page.isTruncated(), true);
             return new Page<>(
                     request,
-                    page.parts().stream(),
+                    page.parts(),
                     isTruncated,
                     Optional.ofNullable(page.nextPartNumberMarker())
                             .filter(marker -> isTruncated)
@@ -84,10 +88,11 @@ public final class S3Listing {
     }
 
     private static <R, T> Stream<T> items(R first, Function<R, Page<R, T>> fetch) {
+        ListingBudget budget = new ListingBudget(SdkClientException::create);
         return Stream.iterate(
                         Optional.of(fetch.apply(first)),
                         Optional::isPresent,
-                        page -> page.flatMap(Page::following).map(fetch))
-                .flatMap(page -> page.orElseThrow().items());
+                        page -> page.flatMap(last -> last.following(budget)).map(fetch))
+                .flatMap(page -> page.orElseThrow().items().stream());
     }
 }

@@ -2,6 +2,7 @@ package io.moorage.objectstore;
 
 import com.google.common.base.Strings;
 import com.google.common.base.Throwables;
+import io.moorage.protocol.Reasons;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.nio.channels.UnresolvedAddressException;
@@ -19,8 +20,12 @@ import software.amazon.awssdk.awscore.exception.AwsServiceException;
 public final class StoreFailures {
     private StoreFailures() {}
 
-    /** Returns the reason of a failure. */
+    /** Returns the reason of a failure, as one line of limited length. */
     public static String describe(Throwable failure) {
+        return Reasons.foreign(describeInFull(failure));
+    }
+
+    private static String describeInFull(Throwable failure) {
         if (failure instanceof AwsServiceException refusal && refusal.awsErrorDetails() != null) {
             return describeRefusal(refusal.awsErrorDetails(), refusal.statusCode());
         }

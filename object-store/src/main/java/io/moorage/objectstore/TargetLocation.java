@@ -3,6 +3,7 @@ package io.moorage.objectstore;
 import com.google.common.base.Strings;
 import com.google.common.collect.Maps;
 import io.moorage.protocol.config.UserText;
+import io.moorage.protocol.http.BoundedClient;
 import io.moorage.protocol.tls.CaCertificates;
 import io.moorage.protocol.v1.StoreLocation;
 import java.net.URI;
@@ -14,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import javax.net.ssl.TrustManager;
+import javax.net.ssl.SSLContext;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /**
@@ -236,10 +237,12 @@ public record TargetLocation(
                 + " endpoint in the Helm value workloadIdentity.grants"));
     }
 
-    /** Returns the trusted CAs; empty for those of the JDK. */
-    Optional<TrustManager[]> trustManagers() throws GeneralSecurityException {
+    /** Returns a client that trusts the CAs of this location, or those of the JDK. */
+    BoundedClient httpClient() throws GeneralSecurityException {
         Optional<String> pem = find(Credential.CA_CERTIFICATES);
-        return pem.isEmpty() ? Optional.empty() : Optional.of(CaCertificates.trustManagers(pem.get()));
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(null, pem.isEmpty() ? null : CaCertificates.trustManagers(pem.get()), null);
+        return BoundedClient.trusting(tls);
     }
 
     /** Returns the URL, without credentials. */

@@ -14,7 +14,6 @@ import org.jspecify.annotations.NullMarked;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentialsProvider;
@@ -49,7 +48,7 @@ final class WorkloadIdentity {
     /** Returns the application default credentials, which GKE provides; empty if there are none. May ask the metadata server. */
     static Optional<GoogleCredentials> google() {
         try {
-            return Optional.of(GoogleCredentials.getApplicationDefault());
+            return Optional.of(GoogleCredentials.getApplicationDefault(() -> GoogleTransport.FOR_TOKENS));
         } catch (IOException e) {
             return Optional.empty();
         }
@@ -68,7 +67,7 @@ final class WorkloadIdentity {
     /** Returns a client of the AWS Security Token Service. The caller closes it. */
     static StsClient sts(AwsCredentialsProvider caller) {
         return StsClient.builder()
-                .httpClientBuilder(UrlConnectionHttpClient.builder())
+                .httpClient(AwsTransport.forTokens())
                 .region(Region.of(awsRegion()))
                 .credentialsProvider(caller)
                 .overrideConfiguration(settings -> settings.apiCallTimeout(TIMEOUT))
@@ -97,6 +96,7 @@ final class WorkloadIdentity {
         return areSet("AZURE_CLIENT_ID", "AZURE_TENANT_ID", "AZURE_FEDERATED_TOKEN_FILE")
                 ? Optional.of(new WorkloadIdentityCredentialBuilder()
                         .disableInstanceDiscovery()
+                        .httpClient(AzureTransport.forTokens())
                         .build())
                 : Optional.empty();
     }

@@ -11,6 +11,7 @@ import com.azure.storage.blob.sas.BlobContainerSasPermission;
 import com.azure.storage.blob.sas.BlobServiceSasSignatureValues;
 import com.azure.storage.common.StorageSharedKeyCredential;
 import io.moorage.objectstore.TargetLocation.Credential;
+import io.moorage.protocol.http.BoundedClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,6 +61,7 @@ class AzureTargetTest {
                 .orElseThrow();
         endpoint = address.group(1) + "/" + ACCOUNT;
         container = new BlobServiceClientBuilder()
+                .httpClient(AzureTransport.forStore(BoundedClient.create()))
                 .endpoint(endpoint)
                 .serviceVersion(BlobServiceVersion.V2021_12_02)
                 .credential(new StorageSharedKeyCredential(ACCOUNT, KEY))

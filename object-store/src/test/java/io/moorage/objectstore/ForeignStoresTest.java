@@ -207,6 +207,24 @@ class ForeignStoresTest {
         assertThatThrownBy(() -> bucket.write("data/a", new byte[16 << 20])).hasMessageContaining("status 403");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"s3://backups", "gs://backups"})
+    void proxyOfTheSystemPropertiesIsUsed(String url) throws IOException {
+        store.answers = request -> Response.of(200, request.header("Host"));
+        Map<Credential, String> credentials = url.startsWith("s3:")
+                ? bucketLocation().credentials()
+                : Map.of(Credential.SERVICE_ACCOUNT_KEY, googleKey);
+        System.setProperty("http.proxyHost", "127.0.0.1");
+        System.setProperty("http.proxyPort", Integer.toString(store.port()));
+        try (Target target =
+                new TargetLocation(url, Optional.of("http://store.invalid"), Optional.empty(), credentials).open()) {
+            assertThat(target.read("config").orElseThrow()).asString().isEqualTo("store.invalid");
+        } finally {
+            System.clearProperty("http.proxyHost");
+            System.clearProperty("http.proxyPort");
+        }
+    }
+
     @Test
     void acceptedUploadIsSentOnce() throws IOException {
         bucket.write("data/a", new byte[1]);

@@ -41,7 +41,7 @@ public final class ServeLogging implements SLF4JServiceProvider {
             "io.javaoperatorsdk", Level.WARN,
             "com.networknt", Level.ERROR,
             "io.fabric8.kubernetes.client.dsl.internal.VersionUsageUtils", Level.ERROR,
-            "com.azure.core.http.jdk.httpclient", Level.ERROR,
+            "org.apache.hc", Level.INFO,
             "com.azure.storage.blob.specialized.BlobClientBase", Level.OFF);
 
     private static final Output OUTPUT = new Output();
