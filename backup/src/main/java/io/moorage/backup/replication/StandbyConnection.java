@@ -4,6 +4,9 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.protobuf.ByteString;
 import io.moorage.objectstore.TargetLocation.Credential;
+import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.DurationText;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.CaCertificates;
 import io.moorage.protocol.v1.StandbyRequest;
 import io.moorage.protocol.v1.StandbyResponse;
@@ -20,6 +23,7 @@ import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Map;
 
 /** Sends requests to the REST API of another cluster. A link may be slow, so only the time without progress is limited. Thread-safe. */
@@ -78,7 +82,7 @@ public final class StandbyConnection implements StandbyTarget.Transport {
                 .maxSilence(request.hasGreet() ? GREETING_TIMEOUT : STALL_TIMEOUT);
         byte[] answer;
         try {
-            answer = http.call(post, response -> response.readNBytes(MAX_RESPONSE_BYTES));
+            answer = http.call(post, response -> read(response, post.maxSilence()));
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } catch (ApiException e) {
@@ -87,10 +91,27 @@ public final class StandbyConnection implements StandbyTarget.Transport {
             }
             throw new IOException(
                     e.status() == 0
-                            ? "the request to " + authority + " failed: " + e.getMessage()
+                            ? "the request to " + authority + " failed: " + Reasons.foreign(e.getMessage())
                             : authority + " answers " + e.status() + ": "
-                                    + (e.code().startsWith("http-") ? OTHER_SERVER : e.getMessage()));
+                                    + (e.code().startsWith("http-") ? OTHER_SERVER : Reasons.foreign(e.getMessage())));
         }
         return StandbyResponse.parseFrom(answer);
+    }
+
+    /** Reads a short answer. A server that drips bytes would never run into the limit of silence. */
+    static byte[] read(InputStream response, Duration time) throws IOException {
+        long startNanos = System.nanoTime();
+        byte[] bytes = new byte[MAX_RESPONSE_BYTES + 1];
+        int length = 0;
+        for (int count = 0; count >= 0; count = response.read(bytes, length, bytes.length - length)) {
+            length += count;
+            if (length > MAX_RESPONSE_BYTES) {
+                throw new IOException("the answer has more than " + ByteSize.format(MAX_RESPONSE_BYTES));
+            }
+            if (System.nanoTime() - startNanos > time.toNanos()) {
+                throw new IOException("the answer did not end within " + DurationText.format(time));
+            }
+        }
+        return Arrays.copyOf(bytes, length);
     }
 }

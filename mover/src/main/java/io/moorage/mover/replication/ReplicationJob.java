@@ -106,7 +106,7 @@ public final class ReplicationJob implements Job {
                 return Next.idle(INTERVAL);
             }
             String reason = "site " + site.getSite() + ": "
-                    + (e instanceof SdkException ? StoreFailures.describe(e) : Reasons.of(e));
+                    + (e instanceof SdkException ? StoreFailures.describe(e) : Reasons.foreign(Reasons.of(e)));
             problem = problem("SendFailed", reason);
             throw new IOException(reason);
         }

@@ -22,6 +22,7 @@ import org.apache.hc.core5.http.HttpException;
 import org.apache.hc.core5.http.config.Http1Config;
 import org.apache.hc.core5.http.impl.DefaultConnectionReuseStrategy;
 import org.apache.hc.core5.http.impl.io.DefaultBHttpClientConnection;
+import org.apache.hc.core5.http.impl.io.DefaultHttpResponseParser;
 import org.apache.hc.core5.http.io.SessionInputBuffer;
 import org.apache.hc.core5.http.io.entity.EntityTemplate;
 import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
@@ -39,13 +40,17 @@ public final class ApiConnection {
     /** A proxy that knows no "100 Continue" gets the body after this time (RFC 9110, §10.1.1). */
     private static final Timeout CONTINUE_TIMEOUT = Timeout.ofSeconds(10);
 
-    /** Small requests leave in one packet; large reads and writes bypass the buffers. */
+    /** Small requests leave in one packet; large reads and writes bypass the buffers. The header count applies only to trailers. */
     private static final Http1Config HTTP = Http1Config.custom()
             .setBufferSize(16 * 1024)
             .setChunkSizeHint(16 * 1024)
             .setMaxLineLength(64 * 1024)
-            .setMaxHeaderCount(4096)
+            .setMaxHeaderCount(16)
             .build();
+
+    private static final int MAX_HEADERS = 4096;
+    private static final int MAX_HEAD_BYTES = 1 << 20;
+    private static final int MAX_INTERIM_RESPONSES = 8;
 
     /** The most that the JDK passes to one system call on a socket. */
     private static final int TRANSFER_BYTES = 128 * 1024;
@@ -57,15 +62,42 @@ public final class ApiConnection {
         void fill(ByteBuffer buffer);
     }
 
-    private final DefaultBHttpClientConnection http = new DefaultBHttpClientConnection(HTTP) {
-        @Override
-        protected InputStream createContentInputStream(long length, SessionInputBuffer buffer, InputStream stream) {
-            SocketChannel plain = socket.getChannel();
-            return length > 0 && plain != null
-                    ? new PlainBody(length, buffer, stream, plain)
-                    : super.createContentInputStream(length, buffer, stream);
+    /** Limits the size of all headers together, for which HttpCore has no setting. */
+    private static final class HeadParser extends DefaultHttpResponseParser {
+        HeadParser() {
+            super(Http1Config.copy(HTTP).setMaxHeaderCount(MAX_HEADERS).build());
         }
-    };
+
+        @Override
+        public ClassicHttpResponse parse(SessionInputBuffer buffer, InputStream stream)
+                throws IOException, HttpException {
+            return super.parse(buffer, new ArrayReadingStream() {
+                private int total;
+
+                @Override
+                public int read(byte[] target, int offset, int length) throws IOException {
+                    if (total > MAX_HEAD_BYTES) {
+                        throw new IOException("the headers of the answer have more than " + MAX_HEAD_BYTES + " bytes");
+                    }
+                    int count = stream.read(target, offset, length);
+                    total += count;
+                    return count;
+                }
+            });
+        }
+    }
+
+    private final DefaultBHttpClientConnection http =
+            new DefaultBHttpClientConnection(HTTP, null, null, null, null, null, config -> new HeadParser()) {
+                @Override
+                protected InputStream createContentInputStream(
+                        long length, SessionInputBuffer buffer, InputStream stream) {
+                    SocketChannel plain = socket.getChannel();
+                    return length > 0 && plain != null
+                            ? new PlainBody(length, buffer, stream, plain)
+                            : super.createContentInputStream(length, buffer, stream);
+                }
+            };
 
     /** Has a channel if it is connected without TLS. */
     private volatile Socket socket = new Socket(Proxy.NO_PROXY);
@@ -76,6 +108,7 @@ public final class ApiConnection {
     private byte[] transfer = new byte[0];
     private InputStream body = InputStream.nullInputStream();
     private boolean isReusable;
+    private boolean isRefused;
     private volatile boolean isOpen;
     private volatile LongPredicate givesUp = silentMs -> false;
     private volatile boolean isWaiting;
@@ -200,7 +233,10 @@ public final class ApiConnection {
 
     private ClassicHttpResponse finalHead() throws IOException, HttpException {
         ClassicHttpResponse response = http.receiveResponseHeader();
-        while (response.getCode() < 200) {
+        for (int interim = 1; response.getCode() < 200; interim++) {
+            if (interim > MAX_INTERIM_RESPONSES) {
+                throw new IOException("the answer has more than " + MAX_INTERIM_RESPONSES + " responses of status 1xx");
+            }
             response = http.receiveResponseHeader();
         }
         return response;
@@ -213,6 +249,7 @@ public final class ApiConnection {
             http.receiveResponseEntity(response);
             body = response.getEntity() == null ? body : response.getEntity().getContent();
         }
+        isRefused = response.getCode() >= 300;
         isReusable = isSentWhole
                 && DefaultConnectionReuseStrategy.INSTANCE.keepAlive(request, response, HttpCoreContext.create());
         setWaiting(false);
@@ -243,6 +280,14 @@ public final class ApiConnection {
         return new ArrayReadingStream() {
             @Override
             public int read(byte[] target, int offset, int length) throws IOException {
+                if (isRefused) {
+                    // The body of an error is short, so all of it counts as one wait. Else a server could drip it for
+                    // days.
+                    isWaiting = true;
+                    int count = body.read(target, offset, length);
+                    isWaiting = false;
+                    return count;
+                }
                 setWaiting(true);
                 int count = body.read(target, offset, length);
                 setWaiting(false);
