@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.collect.Comparators;
+import com.google.common.collect.ImmutableListMultimap;
 import com.google.protobuf.ByteString;
 import io.moorage.crds.VaultTransit;
 import io.moorage.operator.keys.WrappingKey.Cause;
@@ -11,9 +12,12 @@ import io.moorage.operator.keys.WrappingKey.UnusableKeyException;
 import io.moorage.operator.keys.WrappingKey.Unwrapped;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.http.BoundedClient;
+import io.moorage.protocol.http.BoundedRequest;
+import io.moorage.protocol.http.BoundedRequest.Body;
+import io.moorage.protocol.http.BoundedRequest.Limits;
 import io.moorage.protocol.tls.CaCertificates;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.security.GeneralSecurityException;
@@ -22,15 +26,14 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
-import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLSocketFactory;
 
 /** A key of <a href="https://developer.hashicorp.com/vault/api-docs/secret/transit">Vault's transit engine</a>. For one thread at a time. */
 final class VaultKey implements WrappingKey {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final int TIMEOUT_MS = 5000;
-    private static final int MAX_RESPONSE_BYTES = 16 << 10;
+    private static final Limits LIMITS =
+            new Limits(Duration.ofSeconds(5), Duration.ofSeconds(5), Duration.ofSeconds(15), 0, 16 << 10);
     private static final Pattern OTHER_KEY =
             Pattern.compile("message authentication failed|too old|too new|invalid key version");
     private static final Duration MIN_LOGIN_PAUSE = Duration.ofMinutes(1);
@@ -52,8 +55,8 @@ final class VaultKey implements WrappingKey {
 
     private String trustedPem = "";
 
-    /** Cached, because the JDK reuses connections only with the same socket factory. */
-    private SSLSocketFactory sockets = HttpsURLConnection.getDefaultSSLSocketFactory();
+    /** Cached, so that connections are reused. */
+    private BoundedClient http = BoundedClient.create();
 
     private record Reply(int status, JsonNode body) {}
 
@@ -153,8 +156,8 @@ final class VaultKey implements WrappingKey {
         if (reply.status == HttpURLConnection.HTTP_OK) {
             return reply.body;
         }
-        String error =
-                reply.body.at("/errors/0").asText().replaceAll("\\s+", " ").strip();
+        String error = Reasons.foreign(
+                reply.body.at("/errors/0").asText().replaceAll("\\s+", " ").strip());
         if (reply.status == HttpURLConnection.HTTP_BAD_REQUEST && error.contains("encryption key not found")) {
             throw failure(Cause.GONE, "it does not exist; restore it");
         }
@@ -173,25 +176,16 @@ final class VaultKey implements WrappingKey {
             throw failure(Cause.UNKNOWN, "the token has characters that no token has; correct it");
         }
         try {
-            HttpsURLConnection connection = (HttpsURLConnection)
-                    URI.create(spec.address() + "/v1/" + path).toURL().openConnection();
-            connection.setSSLSocketFactory(sockets());
-            connection.setInstanceFollowRedirects(false);
-            connection.setConnectTimeout(TIMEOUT_MS);
-            connection.setReadTimeout(TIMEOUT_MS);
-            connection.setRequestProperty("Content-Type", "application/json");
-            connection.setRequestProperty("X-Vault-Token", vaultToken);
+            ImmutableListMultimap.Builder<String, String> headers = ImmutableListMultimap.builder();
+            headers.put("Content-Type", "application/json").put("X-Vault-Token", vaultToken);
             if (spec.namespace() != null) {
-                connection.setRequestProperty("X-Vault-Namespace", spec.namespace());
+                headers.put("X-Vault-Namespace", spec.namespace());
             }
-            connection.setDoOutput(true);
-            JSON.writeValue(connection.getOutputStream(), body);
-            int status = connection.getResponseCode();
-            try (InputStream in = status < HttpURLConnection.HTTP_BAD_REQUEST
-                    ? connection.getInputStream()
-                    : connection.getErrorStream()) {
-                return new Reply(status, JSON.readTree(in == null ? new byte[0] : in.readNBytes(MAX_RESPONSE_BYTES)));
-            }
+            URI uri = URI.create(spec.address() + "/v1/" + path);
+            Optional<Body> json = Optional.of(Body.of(JSON.writeValueAsBytes(body)));
+            BoundedRequest request = new BoundedRequest("POST", uri, headers.build(), json, LIMITS);
+            BoundedClient.Reply answer = client().prepare(request).send();
+            return new Reply(answer.status(), JSON.readTree(answer.body()));
         } catch (JsonProcessingException e) {
             throw failure(Cause.UNKNOWN, "the answer is not JSON; check the address");
         } catch (IOException | GeneralSecurityException e) {
@@ -200,13 +194,13 @@ final class VaultKey implements WrappingKey {
         }
     }
 
-    private SSLSocketFactory sockets() throws UnusableKeyException, GeneralSecurityException {
+    private BoundedClient client() throws UnusableKeyException, GeneralSecurityException {
         String pem = spec.caSecretRef() == null ? "" : sources.credential(spec.caSecretRef(), "ca.crt");
         if (!pem.equals(trustedPem)) {
-            sockets = CaCertificates.context(pem).getSocketFactory();
+            http = BoundedClient.trusting(CaCertificates.context(pem));
             trustedPem = pem;
         }
-        return sockets;
+        return http;
     }
 
     private UnusableKeyException failure(Cause cause, String why) {
