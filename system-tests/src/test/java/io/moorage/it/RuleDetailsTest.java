@@ -155,8 +155,7 @@ class RuleDetailsTest {
         MountRequest.Builder link = MountCalls.creating(TreePaths.ROOT_ID, "link", FileModes.LINK | 0b111_111_111);
         link.getCreateBuilder().setLinkTarget(ByteString.copyFromUtf8("f"));
         mount.ok(link);
-        assertThat(mount.lookup(TreePaths.ROOT_ID, "link").getLinkTarget().toStringUtf8())
-                .isEqualTo("f");
+        assertThat(mount.lookup(TreePaths.ROOT_ID, "link").getLinkTarget()).isEqualTo(ByteString.copyFromUtf8("f"));
         assertStatus(admin.put("/kv/" + volume + "/lock", new byte[0]), 201);
     }
 
