@@ -34,6 +34,12 @@ public final class StoreLimits {
     /** The first store format in which a group applies default retention and encryption, all of the quota of entries, and shares of leases. */
     public static final int RULES_FORMAT = 15;
 
+    /** The first store format in which a group's time can go back. */
+    public static final int TIME_CORRECTION_FORMAT = 15;
+
+    /** Clocks that differ by no more than this agree. */
+    public static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
+
     /** Fits a bucket name and an S3 key of 1024 bytes, and the longer keys of uploads under way. */
     public static final int MAX_KEY_BYTES = 1280;
 

@@ -100,6 +100,7 @@ final class Housekeeping implements AutoCloseable {
         forCommands(200, "expiring leases", () -> forEachLedGroup(this::expireLeases));
         forCommands(100, "raising store formats", () -> forEachLedGroup(raft.formatUpgrade()::run));
         forCommands(2000, "recording superseded groups", () -> forEachLedGroup(raft.recovery()::replicatePredecessors));
+        forCommands(500, "correcting the time", () -> forEachLedGroup(raft::correctTime));
         HistorySweeper history = new HistorySweeper(raft);
         forCommands(5000, "sweeping history", () -> forEachLedGroup(history::run));
         forCommands(100, "sweeping the history of released snapshots", () -> forEachLedGroup(history::runIfUrgent));

@@ -6,6 +6,7 @@ import static io.moorage.it.RestClient.json;
 import static io.moorage.it.RestClient.text;
 import static io.moorage.it.RuleScene.CALL;
 import static io.moorage.it.RuleScene.store;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -123,7 +124,7 @@ class RuleDetailsTest {
                         .kv(store(volume).volume())
                         .log(0, 1000, CALL)
                         .toByteString()
-                        .toStringUtf8())
+                        .toString(ISO_8859_1))
                 .contains("short")
                 .doesNotContain("never-in-a-log");
 

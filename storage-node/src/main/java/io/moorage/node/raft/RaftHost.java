@@ -4,9 +4,11 @@ import io.moorage.node.config.NodeConfig;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.group.FormatUpgrade;
 import io.moorage.node.raft.group.LeaderWatch;
+import io.moorage.node.raft.group.LedGroup;
 import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.group.Proposer;
 import io.moorage.node.raft.group.ReplicaStatus;
+import io.moorage.node.raft.group.TimeCorrection;
 import io.moorage.node.raft.log.LockedLogs;
 import io.moorage.node.raft.log.LogDirectory;
 import io.moorage.node.raft.log.LogInspection;
@@ -29,6 +31,7 @@ import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.rpc.PeerClient.PreVote;
 import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.PreVoteRequest;
@@ -37,6 +40,7 @@ import io.moorage.protocol.v1.ReadLogResponse;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.Result;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -84,6 +88,9 @@ public final class RaftHost implements AutoCloseable {
     private final QuorumLossRecovery recovery;
     private final SupersessionCheck supersession;
     private final FormatUpgrade formatUpgrade;
+    private final TimeCorrection timeCorrection;
+    private final PeerClient peers;
+    private final InstantSource clock;
     private final LeaderWatch leaderWatch;
     private final PeerAddressWatch peerAddresses;
     private final boolean isInProcess;
@@ -137,6 +144,9 @@ public final class RaftHost implements AutoCloseable {
         }
         this.formatUpgrade =
                 new FormatUpgrade(groups, resources.peers(), config.storage().maxFormat());
+        this.peers = resources.peers();
+        this.clock = resources.clock();
+        this.timeCorrection = new TimeCorrection(clock, System::nanoTime);
         this.leaderWatch = new LeaderWatch(
                 groups::ids,
                 groups::division,
@@ -218,6 +228,18 @@ public final class RaftHost implements AutoCloseable {
 
     public LeaderWatch leaderWatch() {
         return leaderWatch;
+    }
+
+    /** This node's wall clock. */
+    public InstantSource clock() {
+        return clock;
+    }
+
+    /** See {@link TimeCorrection#run}. For a group that this node leads, and one thread at a time. */
+    public void correctTime(UUID group) {
+        if (replica(group).store().format() >= StoreLimits.TIME_CORRECTION_FORMAT) {
+            timeCorrection.run(new LedGroup(groups, peers, group));
+        }
     }
 
     public FormatUpgrade formatUpgrade() {

@@ -47,6 +47,7 @@ public final class ReplicaServiceImpl extends ReplicaServiceGrpc.ReplicaServiceI
                 () -> CurrentTermResponse.newBuilder()
                         .setTerm(raft.term(GrpcCalls.groupId(request.getGroupId())))
                         .setNodeId(raft.nodeId())
+                        .setClockMs(raft.clock().millis())
                         .setSupportedFormat(raft.formatUpgrade().supportedFormat())
                         .build());
     }

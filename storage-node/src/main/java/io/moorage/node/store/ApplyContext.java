@@ -224,7 +224,11 @@ final class ApplyContext {
             case REVOKE_LEASE ->
                 result.setLease(leases.revoke(this, entries, volume(command), command.getRevokeLease()));
             case EXPIRE_LEASES -> result.setSweep(leases.expire(this, entries, command.getExpireLeases()));
-            case BARRIER, VERIFY_STATE -> result.setDone(Done.getDefaultInstance());
+            case BARRIER -> {
+                GroupTime.correct(this, command.getBarrier());
+                result.setDone(Done.getDefaultInstance());
+            }
+            case VERIFY_STATE -> result.setDone(Done.getDefaultInstance());
             case SUCCEED_GROUP -> {
                 byte[] group = command.getSucceedGroup().getGroupId().toByteArray();
                 transaction.put(Family.META, Keys.predecessor(group), new byte[0]);

@@ -84,7 +84,7 @@ final class CloneOperations {
                     .checkQuota(progress.getEntriesLeft(), progress.getBytesLeft());
             progress.setVersioned(start.getSpec().getVersioning() == VersioningState.VERSIONING_STATE_ENABLED);
         }
-        ObjectLock lock = ObjectLocks.defaultLock(start.getSpec(), context.timeMs, context.format());
+        ObjectLock lock = ObjectLocks.defaultLock(start.getSpec(), context);
         if (lock.getRetainUntilMs() != 0) {
             progress.setLock(lock);
         }

@@ -201,7 +201,7 @@ final class CurrentEntries {
     }
 
     private Entry withDefaultRetention(VolumeState volume, Entry entry) {
-        return ObjectLocks.orDefault(entry, ObjectLocks.defaultLock(volume.spec, context.timeMs, context.format()));
+        return ObjectLocks.orDefault(entry, ObjectLocks.defaultLock(volume.spec, context));
     }
 
     /** Changes attributes or the lock of the current entry, which keeps its version. Snapshots keep showing the old ones. */

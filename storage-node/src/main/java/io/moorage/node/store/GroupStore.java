@@ -84,7 +84,7 @@ public final class GroupStore implements AutoCloseable {
     /**
      * The log entry applied last, and what depends on it.
      *
-     * @param timeMs group time: the greatest timestamp of any log entry so far, in ms since the epoch. It never decreases
+     * @param timeMs group time: the greatest timestamp of any log entry so far, in ms since the epoch. Only {@link GroupTime} sets it back
      * @param leaseMs lease time: the sum of the times that leaders measured with monotonic clocks. Leases and pins end by it, so
      *     that a wall clock that jumps cannot end them early
      * @param hash the state hash, equal on all replicas at the same index

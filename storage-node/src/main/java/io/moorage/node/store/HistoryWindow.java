@@ -50,10 +50,48 @@ final class HistoryWindow {
     /** Records that the present command changes the volume. A {@link LargeRestore} changes it with its last step. */
     void markChange(VolumeState volume) {
         if (volume.horizon != null && !volume.isHalfRestored()) {
-            byte[] mark = now().toByteArray();
-            context.transaction.put(Family.META, Keys.timeMark(volume.id, context.timeMs), mark);
-            context.transaction.put(Family.META, Keys.leaseMark(volume.id, context.leaseMs), mark);
+            put(volume, now());
         }
+    }
+
+    private void put(VolumeState volume, HistoryHorizon mark) {
+        byte[] value = mark.toByteArray();
+        context.transaction.put(Family.META, Keys.timeMark(volume.id, mark.getTimeMs()), value);
+        context.transaction.put(Family.META, Keys.leaseMark(volume.id, mark.getLeaseMs()), value);
+    }
+
+    /** Replaces the marks after the group time by one at that time. No state leaves the window earlier for it. */
+    void moveBack(VolumeState volume) {
+        if (volume.horizon == null) {
+            return;
+        }
+        long nowMs = context.timeMs;
+        byte[] ofHorizon = Keys.timeMark(volume.id, volume.horizon.getTimeMs());
+        byte[] newestPossible = Keys.timeMark(volume.id, Long.MAX_VALUE);
+        HistoryHorizon last = volume.horizon;
+        try (Cursor marks = context.transaction.range(Family.META, newestPossible, Keys.after(ofHorizon))) {
+            if (marks.valid()) {
+                last = Invariant.parse("a mark of a history window", HistoryHorizon.parser(), marks.value());
+            }
+        }
+        if (last.getTimeMs() <= nowMs) {
+            return;
+        }
+        HistoryHorizon kept;
+        if (volume.horizon.getTimeMs() > nowMs) {
+            kept = volume.horizon.toBuilder().setTimeMs(nowMs).build();
+            volume.horizon = kept;
+            volume.dirty = true;
+        } else {
+            kept = newestMark(context.transaction, Keys.timeMark(volume.id, nowMs), ofHorizon);
+        }
+        context.transaction.deleteRange(Family.META, newestPossible, Keys.timeMark(volume.id, nowMs));
+        context.transaction.deleteRange(
+                Family.META,
+                Keys.leaseMark(volume.id, Long.MAX_VALUE),
+                Keys.after(Keys.leaseMark(volume.id, kept.getLeaseMs())));
+        put(volume, kept);
+        put(volume, last.toBuilder().setTimeMs(nowMs).build());
     }
 
     /** Moves the horizon to the state that the volume had one window ago. */
@@ -119,7 +157,7 @@ final class HistoryWindow {
     private HistoryHorizon now() {
         return HistoryHorizon.newBuilder()
                 .setVersion(context.version)
-                .setTimeMs(context.timeMs)
+                .setTimeMs(GroupTime.latestMs(context))
                 .setLeaseMs(context.leaseMs)
                 .build();
     }

@@ -21,16 +21,20 @@ final class ObjectLocks {
     private ObjectLocks() {}
 
     /** Returns the lock that a volume's default retention gives a version now; the default instance if there is none. */
-    static ObjectLock defaultLock(io.moorage.protocol.v1.VolumeSpec spec, long nowMs, int format) {
+    static ObjectLock defaultLock(io.moorage.protocol.v1.VolumeSpec spec, ApplyContext context) {
         RetentionRule rule = spec.getDefaultRetention();
-        return format < StoreLimits.RULES_FORMAT
-                        || rule.getDays() <= 0
-                        || spec.getVersioning() != VersioningState.VERSIONING_STATE_ENABLED
-                ? ObjectLock.getDefaultInstance()
-                : ObjectLock.newBuilder()
-                        .setModeValue(rule.getModeValue())
-                        .setRetainUntilMs(nowMs + TimeUnit.DAYS.toMillis(rule.getDays()))
-                        .build();
+        if (context.format() < StoreLimits.RULES_FORMAT
+                || rule.getDays() <= 0
+                || spec.getVersioning() != VersioningState.VERSIONING_STATE_ENABLED) {
+            return ObjectLock.getDefaultInstance();
+        }
+        long lengthMs = TimeUnit.DAYS.toMillis(rule.getDays());
+        // A clock that is behind must not shorten the lock, and one that was years ahead at most doubles it.
+        long startMs = Math.min(GroupTime.latestMs(context), context.timeMs + lengthMs);
+        return ObjectLock.newBuilder()
+                .setModeValue(rule.getModeValue())
+                .setRetainUntilMs(startMs + lengthMs)
+                .build();
     }
 
     /** Gives a file the retention of a lock, unless it has one. Directories have no content to protect. */

@@ -89,7 +89,7 @@ final class VolumeExport {
         if (isCaughtUp && migration.getSealed()) {
             export.command.setActivation(Activation.newBuilder()
                     .setVolume(volume.toBuilder().clearMigration().setMigrations(volume.getMigrations() + 1))
-                    .setTimeMs(position.timeMs())
+                    .setTimeMs(Math.max(position.timeMs(), GroupTime.peakMs(source)))
                     .setLeaseMs(migration.getSealedLeaseMs())
                     .setStoreFormat(ByteBuffer.wrap(source.get(Family.META, Keys.FORMAT))
                             .getInt()));

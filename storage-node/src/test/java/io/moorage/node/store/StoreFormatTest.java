@@ -25,6 +25,8 @@ import io.moorage.protocol.v1.VolumeSpec;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -101,6 +103,12 @@ class StoreFormatTest {
             hash = 31 * hash + VolumeRulesTest.simulate(seed, storeFormat);
         }
         assertThat(hash).isEqualTo(expected);
+    }
+
+    @Test
+    void correctionsOfTheTimeWriteTheSameBytesAsInAllBuilds() {
+        assertThat(LongStream.rangeClosed(1, 10).map(GroupTimeTest::simulate).sum())
+                .isEqualTo(3721567849192478201L);
     }
 
     /** Returns what a store is created from, as if it had been raised to a format before its first log entry. */

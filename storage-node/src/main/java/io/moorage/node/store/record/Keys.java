@@ -16,6 +16,7 @@ public final class Keys {
     public static final byte[] CLOSED = ascii("closed");
     public static final byte[] REDUNDANCY = ascii("redundancy");
     public static final byte[] SWEEP = ascii("sweep");
+    public static final byte[] PEAK_TIME = ascii("peak-time");
     public static final byte[] VOLUME_FROM = ascii("volume/");
     public static final byte[] VOLUME_TO = ascii("volume0");
     public static final byte[] PREDECESSOR_FROM = ascii("predecessor/");
