@@ -133,6 +133,33 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 7h
         exp_samples: []
+  - name: scrubs fall behind, or are switched off
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x1500'}
+      - {series: 'moorage_scrub_unverified_age_seconds{namespace="storage", moorage_io_cluster="main", pod="main-node-1"}', values: '4000000+60x1500'}
+      - {series: 'moorage_scrub_interval_seconds{namespace="storage", moorage_io_cluster="main", pod="main-node-1"}', values: '2592000x1500'}
+      - {series: 'moorage_scrub_unverified_age_seconds{namespace="storage", moorage_io_cluster="main", pod="main-node-2"}', values: '4000000+60x1500'}
+      - {series: 'moorage_scrub_interval_seconds{namespace="storage", moorage_io_cluster="main", pod="main-node-2"}', values: '0x1500'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 23h
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 1450m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageScrubOverdue", alertstate="firing", severity="warning", namespace="storage", moorage_io_cluster="main", pod="main-node-1"}', value: 1}
+  - name: a clock is ahead
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x1500'}
+      - {series: 'moorage_clock_seconds{namespace="storage", moorage_io_cluster="main", pod="main-node-1"}', values: '300+60x60'}
+      - {series: 'moorage_clock_seconds{namespace="storage", moorage_io_cluster="main", pod="main-node-2"}', values: '2+60x60'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 10m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageClockSkew", alertstate="firing", severity="warning", namespace="storage", moorage_io_cluster="main", pod="main-node-1"}', value: 1}
   - name: a read finds damage
     interval: 1m
     input_series:

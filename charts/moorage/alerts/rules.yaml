@@ -112,6 +112,24 @@ groups:
           runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragedamageddata
           summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} returned damaged data.
           description: No client received it, and it is repaired from another replica. The disk may be about to fail.
+      - alert: MoorageScrubOverdue
+        expr: moorage_scrub_unverified_age_seconds > 1.5 * (moorage_scrub_interval_seconds > 0)
+        for: 1d
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragescruboverdue
+          summary: "{{ $labels.namespace }}/{{ $labels.pod }} has data that was not verified for {{ $value | humanizeDuration }}."
+          description: Damage that nobody reads stays unnoticed, until the other copies are lost too.
+      - alert: MoorageClockSkew
+        expr: abs(moorage_clock_seconds - timestamp(moorage_clock_seconds)) > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclockskew
+          summary: The clock of {{ $labels.namespace }}/{{ $labels.pod }} differs from that of Prometheus by {{ $value | humanizeDuration }}.
+          description: Files get wrong times. While a clock is ahead, Object Lock can end early.
 
   - name: moorage-disks
     rules:

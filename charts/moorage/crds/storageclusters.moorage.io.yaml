@@ -5368,7 +5368,7 @@ spec:
                     - message: "must be a duration from 1m to 8760h, such as 1h"
                       rule: "self.matches(r'^([0-9]+([.][0-9]+)?(h|m|s|ms))+$') && duration(self) >= duration('1m') && duration(self) <= duration('8760h')"
                   scrubSchedule:
-                    description: "When storage nodes read all of their data and verify its checksums, as a cron schedule in UTC. They repair damaged copies from other replicas. The rate is limited by scrub.bytes-per-second in spec.config (default 32MiB). A scrub that cannot start within 6 hours is skipped. If omitted, there are no scrubs; data is still verified whenever it is read. Must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly."
+                    description: "When storage nodes read all of their data and verify its checksums, as a cron schedule in UTC. They repair damaged copies from other replicas. The rate is limited by scrub.bytes-per-second in spec.config (default 32MiB). A scrub that cannot start within 6 hours is skipped. Also without it, each node scrubs every 30 days (scrub.interval in spec.config). Must be a cron schedule of five fields (minute hour day month weekday) such as \"0 3 * * 0\", or @hourly, @daily, @weekly, @monthly, @yearly."
                     maxLength: 128
                     minLength: 1
                     type: string
@@ -6031,6 +6031,10 @@ spec:
               usedPercent:
                 description: usedBytes in percent of capacityBytes.
                 type: integer
+              verifiedTime:
+                description: "All data on the storage nodes has been written, or verified by a scrub, since this time. It stays as it is while a node does not answer."
+                format: date-time
+                type: string
               version:
                 description: Version of Moorage on the storage nodes. Absent while they run different ones.
                 type: string
@@ -11837,6 +11841,9 @@ spec:
                 type: integer
               usedPercent:
                 type: integer
+              verifiedTime:
+                format: date-time
+                type: string
               version:
                 type: string
               volumes:

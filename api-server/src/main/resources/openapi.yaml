@@ -1012,6 +1012,8 @@ components:
         freeBytes: {type: integer}
         diskId: {type: string}
         startedAt: {type: [string, 'null'], format: date-time}
+        verifiedAt: {type: [string, 'null'], format: date-time, description: All data of the node has been written or verified since then}
+        clockAheadMs: {type: integer, description: "How far its clock is ahead of the API server's, or behind it; 0 unless that is more than a minute"}
         error: {type: string}
         replicas:
           type: array

@@ -36,6 +36,7 @@
                 @if(node.answers())
                   @template.parts.meter(node.usedBytes(), node.capacityBytes(), "Used disk space of " + node.name())
                   <small>${Words.bytes(node.freeBytes())} free of ${Words.bytes(node.capacityBytes())}</small>
+                  @if(node.verifiedAt() != null)<small>Oldest data verified ${Words.ago(node.verifiedAt().toString())}</small>@endif
                 @endif
               </td>
               @for(var group : page.groups())

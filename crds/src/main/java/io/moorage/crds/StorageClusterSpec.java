@@ -383,7 +383,7 @@ public record StorageClusterSpec(
             String replaceDiskAfter,
 
             @JsonPropertyDescription(
-                    "When storage nodes read all of their data and verify its checksums, as a cron schedule in UTC. They repair damaged copies from other replicas. The rate is limited by scrub.bytes-per-second in spec.config (default 32MiB). A scrub that cannot start within 6 hours is skipped. If omitted, there are no scrubs; data is still verified whenever it is read.")
+                    "When storage nodes read all of their data and verify its checksums, as a cron schedule in UTC. They repair damaged copies from other replicas. The rate is limited by scrub.bytes-per-second in spec.config (default 32MiB). A scrub that cannot start within 6 hours is skipped. Also without it, each node scrubs every 30 days (scrub.interval in spec.config).")
             @Size(min = 1, max = 128)
             @ValidationRule(value = ValidationRules.IS_CRON, message = ValidationRules.CRON_MESSAGE)
             String scrubSchedule) {

@@ -95,7 +95,11 @@ public record StorageClusterStatus(
 
         @JsonPropertyDescription(
                 "When the last storage node finished its latest scrub: all data had been verified by then. Absent if a node is scrubbing or never has.")
-        String lastScrubTime) {
+        String lastScrubTime,
+
+        @JsonPropertyDescription(
+                "All data on the storage nodes has been written, or verified by a scrub, since this time. It stays as it is while a node does not answer.")
+        String verifiedTime) {
     public StorageClusterStatus {
         conditions = conditions == null ? List.of() : List.copyOf(conditions);
         nodes = nodes == null ? List.of() : List.copyOf(nodes);

@@ -84,6 +84,21 @@ final class NodeMetrics implements MeterBinder {
         Gauge.builder("moorage.scrub.last.finished.seconds", scrubber, s -> seconds(s.info()))
                 .description("Unix time at which the last scrub finished; 0 if none has, or one is running")
                 .register(registry);
+        Gauge.builder(
+                        "moorage.scrub.unverified.age.seconds",
+                        scrubber,
+                        s -> (raft.clock().millis() - s.verifiedMs()) / 1000.0)
+                .description("time for which the oldest data of the node may not have been verified")
+                .register(registry);
+        Gauge.builder(
+                        "moorage.scrub.interval.seconds",
+                        scrubber,
+                        s -> s.interval().toSeconds())
+                .description("scrub.interval; 0 if the node starts no scrubs by itself")
+                .register(registry);
+        Gauge.builder("moorage.clock.seconds", raft, host -> host.clock().millis() / 1000.0)
+                .description("Unix time by the node's clock")
+                .register(registry);
         FunctionCounter.builder("moorage.scrub.bytes", scrubber, Scrubber::bytes)
                 .description("bytes read by scrubs")
                 .register(registry);

@@ -25,6 +25,7 @@ import io.moorage.node.replica.Checkpoints;
 import io.moorage.node.replica.DownloadPool;
 import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.rpc.PeerClient;
+import io.moorage.node.scrub.ScrubInterval;
 import io.moorage.node.scrub.Scrubber;
 import io.moorage.node.service.CallerRoles;
 import io.moorage.node.service.ExtentServiceImpl;
@@ -137,7 +138,11 @@ public final class StorageNode implements AutoCloseable {
             raft = part(new RaftHost(config, directory, resources, tls));
             raft.start();
             Scrubber scrubber = part(new Scrubber(
-                    raft, directory.root().resolve("scrub.json"), config.scrub().bytesPerSecond(), clock));
+                    raft,
+                    directory.root().resolve("scrub.json"),
+                    config.scrub().bytesPerSecond(),
+                    new ScrubInterval(config.scrub().interval(), identity.id(), directory.createdMs()),
+                    clock));
             metrics = new NodeMetrics(raft, space, scrubber);
             part(new Housekeeping(raft, peers, space, checkpoints, config)).start();
             scrubber.begin();

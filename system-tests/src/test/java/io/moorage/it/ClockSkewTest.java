@@ -75,6 +75,24 @@ class ClockSkewTest {
     }
 
     @Test
+    void aClockThatIsAheadIsReportedAndTimesAreRightOnceItIsCorrected() throws Exception {
+        int leader = cluster.leader(volume.volume().group());
+        cluster.setClock(leader, Duration.ofDays(30));
+        put(volume, "f", content(1), CallOptions.DEFAULT);
+        assertThat(cluster.client().admin().describe(Duration.ofSeconds(5)))
+                .map(node -> Math.round(node.info().orElseThrow().getClockAheadMs() / 86_400_000.0))
+                .containsExactlyInAnyOrder(0L, 0L, 30L);
+
+        cluster.setClock(leader, Duration.ZERO);
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> put(volume, "f", content(1), CallOptions.DEFAULT)
+                                .getEntry()
+                                .getModifiedAtMs()
+                        <= System.currentTimeMillis());
+        put(volume, "large", content(200_000), CallOptions.DEFAULT);
+    }
+
+    @Test
     void readerPinExpiresWhenTheLeadersClockWentBack() throws Exception {
         cluster.setClock(cluster.leader(volume.volume().group()), HOUR.negated());
         put(volume, "f", content(100_000), CallOptions.DEFAULT);

@@ -1,6 +1,7 @@
 package io.moorage.it;
 
 import static io.moorage.testkit.TestFiles.content;
+import static io.moorage.testkit.TestFiles.get;
 import static io.moorage.testkit.TestFiles.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,7 +11,9 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.VolumeStore.UnreadableEntries;
+import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.ScrubInfo;
@@ -71,6 +74,24 @@ class ScrubTest {
                 .untilAsserted(() -> assertThat(scrub().getBad())
                         .as("corrupt copies after the repair")
                         .isZero());
+    }
+
+    @Test
+    void aNodeScrubsWithoutARequest() throws Exception {
+        long created = node().getVerifiedMs();
+        cluster.stop(NODE);
+        DiskDamage.flipBit(largest(".ext"), 1_000_000);
+        cluster.configure(NODE, "MOORAGE_SCRUB_INTERVAL", "1s");
+        cluster.start(NODE);
+        await().pollInterval(Duration.ofMillis(20)).atMost(LIMIT).until(() -> node().getVerifiedMs() > created);
+        await().atMost(LIMIT)
+                .until(() -> info().getFinishedMs() > 0
+                        && info().getBad() == 0
+                        && replica().getMissingExtents() == 0);
+        cluster.stop(0);
+        cluster.stop(2);
+        assertThat(get(volume, "large-0", CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_EVENTUAL)))
+                .isEqualTo(content(LARGE));
     }
 
     @Test
@@ -159,12 +180,15 @@ class ScrubTest {
     }
 
     private ScrubInfo info() {
+        return node().getScrub();
+    }
+
+    private NodeInfo node() {
         return cluster.client().admin().describe(Duration.ofSeconds(5)).stream()
                 .filter(view -> view.address().equals(address()))
                 .flatMap(view -> view.info().stream())
                 .findFirst()
-                .orElseThrow()
-                .getScrub();
+                .orElseThrow();
     }
 
     private String address() {

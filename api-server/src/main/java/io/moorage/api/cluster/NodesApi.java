@@ -120,7 +120,9 @@ public final class NodesApi {
                 info.getDiskId(),
                 answers ? Instant.ofEpochMilli(info.getStartedAtMs()) : null,
                 status.view().error(),
-                status.view().replicas().stream().map(NodesApi::replica).toList());
+                status.view().replicas().stream().map(NodesApi::replica).toList(),
+                info.getVerifiedMs() == 0 ? null : Instant.ofEpochMilli(info.getVerifiedMs()),
+                info.getClockAheadMs());
     }
 
     private static NodeStatus.Replica replica(ReplicaInfo replica) {

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -116,6 +117,8 @@ record ClusterReport(
                 json.put("capacityBytes", node.capacityBytes());
                 json.put("cordoned", node.cordoned());
                 json.put("version", node.version());
+                json.put("verifiedAt", Objects.toString(node.verifiedAt(), null));
+                json.put("clockAheadMs", node.clockAheadMs());
             }
             return json;
         }

@@ -28,7 +28,8 @@ import picocli.CommandLine.Option;
             "",
             "LEADS: Raft groups that the node leads, of those that it replicates. LAG: committed log entries that it"
                     + " has not"
-                    + " applied yet. MISSING: extents (runs of a file's bytes) that it has yet to copy.",
+                    + " applied yet. MISSING: extents (runs of a file's bytes) that it has yet to copy."
+                    + " UNVERIFIED: days for which its oldest data may not have been read and verified.",
             "The exit code is 5 if the cluster is stopped or unavailable."
         })
 public final class StatusCommand extends CliCommand {
@@ -135,6 +136,14 @@ public final class StatusCommand extends CliCommand {
         report.publicVolumes().forEach((volume, why) -> session.print("Public: " + volume + ", " + why));
         report.ruleWarnings().forEach(warning -> session.print("Check " + warning));
         jobProblems.forEach(problem -> session.print("Jobs: " + problem));
+        for (ClusterReport.ProcessReport process : report.nodes()) {
+            long aheadMs = process.hasReport() ? process.node().clockAheadMs() : 0;
+            if (aheadMs != 0) {
+                session.print("Clock: that of " + process.name() + " is "
+                        + Units.duration(Duration.ofMillis(aheadMs).abs()) + (aheadMs > 0 ? " ahead of" : " behind")
+                        + " the API server's; synchronize the clocks");
+            }
+        }
         session.print("");
         session.print(nodes(report));
         if (!report.volumes().isEmpty()) {
@@ -147,7 +156,8 @@ public final class StatusCommand extends CliCommand {
     }
 
     private static Table nodes(ClusterReport report) {
-        Table table = new Table().row("NODE", "PID", "STATE", "ADDRESS", "LEADS", "LAG", "MISSING", "STORED", "FREE");
+        Table table = new Table()
+                .row("NODE", "PID", "STATE", "ADDRESS", "LEADS", "LAG", "MISSING", "STORED", "FREE", "UNVERIFIED");
         List<ClusterReport.ProcessReport> processes = new ArrayList<>(report.nodes());
         processes.addAll(report.otherProcesses());
         for (ClusterReport.ProcessReport process : processes) {
@@ -162,7 +172,13 @@ public final class StatusCommand extends CliCommand {
                     known ? process.lag() : "-",
                     known ? process.missingExtents() : "-",
                     known ? ByteSize.format(process.storedBytes()) : "-",
-                    known ? ByteSize.format(node.freeBytes()) + " of " + ByteSize.format(node.capacityBytes()) : "-");
+                    known ? ByteSize.format(node.freeBytes()) + " of " + ByteSize.format(node.capacityBytes()) : "-",
+                    known && node.verifiedAt() != null
+                            ? Math.max(
+                                            0,
+                                            Duration.between(node.verifiedAt(), Instant.now())
+                                                    .toDays()) + " d"
+                            : "-");
         }
         return table;
     }

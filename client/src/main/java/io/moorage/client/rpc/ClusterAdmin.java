@@ -88,7 +88,9 @@ public final class ClusterAdmin {
         for (String address : queried) {
             ListenableFuture<DescribeResponse> response = NodeServiceGrpc.newFutureStub(channels.retrying(address))
                     .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
-                    .describe(DescribeRequest.getDefaultInstance());
+                    .describe(DescribeRequest.newBuilder()
+                            .setClockMs(System.currentTimeMillis())
+                            .build());
             response.addListener(half::countDown, MoreExecutors.directExecutor());
             responses.add(response);
         }

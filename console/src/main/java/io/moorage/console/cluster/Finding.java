@@ -1,5 +1,6 @@
 package io.moorage.console.cluster;
 
+import io.moorage.console.web.Words;
 import io.moorage.crds.Moorage;
 import io.moorage.sdk.model.ClusterState.ClusterCondition;
 import io.moorage.sdk.model.HealthReport;
@@ -78,6 +79,16 @@ public record Finding(boolean isOutage, String what, String remedy, String alert
                         "storage node " + node.name() + " is stopping",
                         "Until it is back, its groups tolerate one failure less.",
                         "MoorageReplicasLost")));
+        health.nodes().stream()
+                .filter(node -> node.clockAheadMs() != 0)
+                .limit(MAX_NAMES)
+                .forEach(node -> findings.add(new Finding(
+                        false,
+                        "the clock of storage node " + node.name() + " is "
+                                + Words.span(Math.abs(node.clockAheadMs()) / 1000)
+                                + (node.clockAheadMs() > 0 ? " ahead" : " behind"),
+                        "Synchronize the clocks of its machine and of the API server's.",
+                        "MoorageClockSkew")));
         List<String> silent = health.nodes().stream()
                 .filter(node -> !node.answers())
                 .map(NodeStatus::name)

@@ -118,6 +118,8 @@ final class ClusterStatusAssembler {
                 .deletedVolumes(deletedVolumes)
                 .lastScaleTime(lastScaleTime(cluster))
                 .lastScrubTime(ScrubSchedule.lastFinished(nodes).orElse(null))
+                .verifiedTime(
+                        ScrubSchedule.verified(cluster, round.snapshot.nodes()).orElse(null))
                 .build();
     }
 

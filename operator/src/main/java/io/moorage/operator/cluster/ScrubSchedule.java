@@ -4,11 +4,13 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.rpc.ClusterAdmin;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.crds.StorageClusterStatus.ScrubStatus;
 import io.moorage.operator.common.CronSchedule;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Names;
+import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ScrubInfo;
 import java.time.Duration;
 import java.time.Instant;
@@ -137,6 +139,17 @@ final class ScrubSchedule {
         return allFinished
                 ? nodes.stream().map(node -> node.scrub().finishedAt()).max(Comparator.comparing(Instant::parse))
                 : Optional.empty();
+    }
+
+    /** Returns the time since which all data has been written or verified. */
+    static Optional<String> verified(StorageCluster cluster, List<NodeReport> nodes) {
+        long oldestMs = nodes.stream()
+                .mapToLong(node -> node.info().map(NodeInfo::getVerifiedMs).orElse(0L))
+                .min()
+                .orElse(0);
+        return oldestMs == 0
+                ? Optional.ofNullable(cluster.getStatus()).map(StorageClusterStatus::verifiedTime)
+                : Optional.of(time(oldestMs));
     }
 
     private static String time(long ms) {

@@ -13,6 +13,7 @@ import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ScrubInfo;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,23 @@ class ScrubScheduleTest {
                 .as("of a cluster that was created later")
                 .isEmpty();
         assertThat(ScrubSchedule.due(cluster(null), SUNDAY)).isEmpty();
+    }
+
+    @Test
+    void theVerifiedTimeIsThatOfTheOldestNodeAndNeedsAllOfThem() {
+        List<NodeReport> nodes = new ArrayList<>();
+        for (Instant verified : List.of(SUNDAY.plusSeconds(5), SUNDAY)) {
+            nodes.add(new NodeReport(
+                    "a:1",
+                    Optional.of(NodeInfo.newBuilder()
+                            .setVerifiedMs(verified.toEpochMilli())
+                            .build()),
+                    List.of(),
+                    ""));
+        }
+        assertThat(ScrubSchedule.verified(cluster(null), nodes)).contains(SUNDAY.toString());
+        nodes.add(new NodeReport("b:1", Optional.empty(), List.of(), "down"));
+        assertThat(ScrubSchedule.verified(cluster(null), nodes)).isEmpty();
     }
 
     @Test

@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param state Ready, Full, Stopping, Unknown or Unreachable
  * @param maintenance none, cordoned, draining or drained
  * @param error why the node does not answer
+ * @param verifiedAt all data of the node has been written or verified since then; null if the node does not say
+ * @param clockAheadMs how far its clock is ahead of the API server's, or behind it; 0 unless that is more than a minute
  */
 @NullMarked
 public record NodeStatus(
@@ -29,7 +31,48 @@ public record NodeStatus(
         String diskId,
         @Nullable Instant startedAt,
         String error,
-        List<Replica> replicas) {
+        List<Replica> replicas,
+        @Nullable Instant verifiedAt,
+        long clockAheadMs) {
+    /** For a node that says nothing about scrubs and its clock. */
+    public NodeStatus(
+            String name,
+            String id,
+            String incarnation,
+            String address,
+            String raftAddress,
+            String version,
+            String state,
+            boolean cordoned,
+            String maintenance,
+            String zone,
+            long capacityBytes,
+            long freeBytes,
+            String diskId,
+            @Nullable Instant startedAt,
+            String error,
+            List<Replica> replicas) {
+        this(
+                name,
+                id,
+                incarnation,
+                address,
+                raftAddress,
+                version,
+                state,
+                cordoned,
+                maintenance,
+                zone,
+                capacityBytes,
+                freeBytes,
+                diskId,
+                startedAt,
+                error,
+                replicas,
+                null,
+                0);
+    }
+
     /** The node's replica of one group. */
     public record Replica(
             String group,

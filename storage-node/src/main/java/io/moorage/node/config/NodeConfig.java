@@ -100,8 +100,11 @@ public record NodeConfig(
     public record Extents(
             long fileBytes, Duration readerGrace, Duration orphanGrace, Duration auditInterval, boolean directWrites) {}
 
-    /** @param bytesPerSecond read rate limit of a scrub */
-    public record Scrub(long bytesPerSecond) {}
+    /**
+     * @param bytesPerSecond read rate limit of a scrub
+     * @param interval longest time from the start of one scrub to that of the next; zero: only on request
+     */
+    public record Scrub(long bytesPerSecond, Duration interval) {}
 
     /**
      * @param file null: only the environment
@@ -156,7 +159,13 @@ public record NodeConfig(
                         settings.duration("extents.orphan-grace", Duration.ofHours(24), 0, Long.MAX_VALUE),
                         settings.duration("extents.audit-interval", Duration.ofMinutes(10), 100, Long.MAX_VALUE),
                         settings.flag("extents.direct-writes", true)),
-                new Scrub(settings.size("scrub.bytes-per-second", 32 * MIB, 64 * 1024, 64L * 1024 * MIB)));
+                new Scrub(
+                        settings.size("scrub.bytes-per-second", 32 * MIB, 64 * 1024, 64L * 1024 * MIB),
+                        settings.duration(
+                                "scrub.interval",
+                                Duration.ofDays(30),
+                                0,
+                                Duration.ofDays(3650).toMillis())));
     }
 
     private static String name(ConfigSource settings) {

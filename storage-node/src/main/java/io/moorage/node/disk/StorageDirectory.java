@@ -108,6 +108,11 @@ public final class StorageDirectory implements AutoCloseable {
         return identity;
     }
 
+    /** When the identity was drawn, by the wall clock. */
+    public long createdMs() throws IOException {
+        return Files.getLastModifiedTime(root.resolve("node.json")).toMillis();
+    }
+
     public Path raft() {
         return root.resolve("raft");
     }

@@ -23,8 +23,18 @@ import org.slf4j.LoggerFactory;
  * @param bytes read so far
  * @param bad corrupt copies found so far
  * @param cursor where to continue; null at the beginning and at the end
+ * @param isPartial whether it has left out a replica that could not be read
+ * @param verifiedMs start of the last scrub that has read everything; 0 if there was none
  */
-record ScrubProgress(long dueMs, long startedMs, long finishedMs, long bytes, long bad, Cursor cursor) {
+record ScrubProgress(
+        long dueMs,
+        long startedMs,
+        long finishedMs,
+        long bytes,
+        long bad,
+        Cursor cursor,
+        boolean isPartial,
+        long verifiedMs) {
     private static final Logger LOG = LoggerFactory.getLogger(ScrubProgress.class);
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -47,8 +57,8 @@ record ScrubProgress(long dueMs, long startedMs, long finishedMs, long bytes, lo
         }
     }
 
-    static ScrubProgress begin(long dueMs, long nowMs) {
-        return new ScrubProgress(dueMs, nowMs, 0, 0, 0, null);
+    static ScrubProgress begin(long dueMs, long nowMs, ScrubProgress last) {
+        return new ScrubProgress(dueMs, nowMs, 0, 0, 0, null, false, last == null ? 0 : last.verifiedMs);
     }
 
     boolean isRunning() {
@@ -56,15 +66,24 @@ record ScrubProgress(long dueMs, long startedMs, long finishedMs, long bytes, lo
     }
 
     ScrubProgress withDue(long ms) {
-        return new ScrubProgress(ms, startedMs, finishedMs, bytes, bad, cursor);
+        return new ScrubProgress(ms, startedMs, finishedMs, bytes, bad, cursor, isPartial, verifiedMs);
     }
 
     ScrubProgress advance(Cursor next, long moreBytes, long moreBad) {
-        return new ScrubProgress(dueMs, startedMs, 0, bytes + moreBytes, bad + moreBad, next);
+        return new ScrubProgress(dueMs, startedMs, 0, bytes + moreBytes, bad + moreBad, next, isPartial, verifiedMs);
     }
 
     ScrubProgress finish(long nowMs) {
-        return new ScrubProgress(dueMs, startedMs, nowMs, bytes, bad, null);
+        return new ScrubProgress(
+                dueMs, startedMs, nowMs, bytes, bad, null, isPartial, isPartial ? verifiedMs : startedMs);
+    }
+
+    ScrubProgress partial() {
+        return new ScrubProgress(dueMs, startedMs, finishedMs, bytes, bad, cursor, true, verifiedMs);
+    }
+
+    long latestMs() {
+        return Math.max(Math.max(dueMs, startedMs), finishedMs);
     }
 
     ScrubInfo toProto() {
@@ -98,7 +117,14 @@ record ScrubProgress(long dueMs, long startedMs, long finishedMs, long bytes, lo
                     json.path("finished").asLong(),
                     json.path("bytes").asLong(),
                     json.path("bad").asLong(),
-                    cursor));
+                    cursor,
+                    json.path("partial").asBoolean(),
+                    // Earlier releases do not write this field.
+                    json.path("verified")
+                            .asLong(
+                                    json.path("finished").asLong() == 0
+                                            ? 0
+                                            : json.path("started").asLong())));
         } catch (IOException | IllegalArgumentException e) {
             LOG.warn("cannot read {}; the progress of the last scrub is lost: {}", file, e.toString());
             return Optional.empty();
@@ -112,7 +138,9 @@ record ScrubProgress(long dueMs, long startedMs, long finishedMs, long bytes, lo
                 .put("started", startedMs)
                 .put("finished", finishedMs)
                 .put("bytes", bytes)
-                .put("bad", bad);
+                .put("bad", bad)
+                .put("partial", isPartial)
+                .put("verified", verifiedMs);
         if (cursor != null) {
             json.put("group", cursor.group().toString())
                     .put("key", HexFormat.of().formatHex(cursor.key()));

@@ -1,9 +1,12 @@
 package io.moorage.node.scrub;
 
+import com.google.common.collect.Comparators;
+import com.google.common.collect.Sets;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.scrub.ScrubProgress.Cursor;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.TimeScale;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ScrubInfo;
 import java.io.IOException;
@@ -13,6 +16,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Scrubs this node when the operator asks for it. There is no scrub interval unless spec.selfHealing.scrubSchedule sets one. A scrub reads
+ * Scrubs this node when the operator asks for it, or its {@link ScrubInterval} has passed. A scrub reads
  * all of its replicas, one after another in the order of their group ids, on one thread of low priority and at a bounded rate. Corrupt
  * extents are repaired from other members, and a replica with a corrupt state is rebuilt. One scrub runs at a time, and continues after a
  * restart. Thread-safe: the monitor of this object guards {@link #progress}.
@@ -30,12 +34,17 @@ public final class Scrubber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
     private static final long SAVE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     /** Tolerated difference between the clocks of a caller and of this node. */
-    private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
+    static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
+
+    /** A starting node has other work, and its replicas may still wait for their keys. */
+    private static final Duration START_DELAY = TimeScale.pause(Duration.ofMinutes(1));
 
     private final RaftHost raft;
     private final Path file;
     private final double nanosPerByte;
     private final InstantSource clock;
+    private final ScrubInterval interval;
+    private final long settledNanos;
     private final Thread thread;
     private final AtomicLong totalBytes = new AtomicLong();
     private final AtomicLong totalBad = new AtomicLong();
@@ -45,7 +54,10 @@ public final class Scrubber implements AutoCloseable {
     private final CountDownLatch stopped = new CountDownLatch(1);
 
     /** @param file keeps the progress; it need not exist */
-    public Scrubber(RaftHost raft, Path file, long bytesPerSecond, InstantSource clock) {
+    public Scrubber(RaftHost raft, Path file, long bytesPerSecond, ScrubInterval interval, InstantSource clock) {
+        this.interval = interval;
+        this.settledNanos = System.nanoTime()
+                + Comparators.min(START_DELAY, interval.length()).toNanos();
         this.raft = raft;
         this.file = file;
         this.nanosPerByte = 1e9 / bytesPerSecond;
@@ -78,7 +90,7 @@ public final class Scrubber implements AutoCloseable {
         if (progress == null || dueMs > progress.dueMs()) {
             progress = progress != null && progress.isRunning()
                     ? progress.withDue(dueMs)
-                    : ScrubProgress.begin(dueMs, now);
+                    : ScrubProgress.begin(dueMs, now, progress);
             save();
             notifyAll();
         }
@@ -88,6 +100,15 @@ public final class Scrubber implements AutoCloseable {
     /** The running scrub, or the last one. */
     public synchronized Optional<ScrubInfo> info() {
         return Optional.ofNullable(progress).map(ScrubProgress::toProto);
+    }
+
+    /** Returns the time since which everything on this node has been written or verified. */
+    public synchronized long verifiedMs() {
+        return interval.verifiedMs(progress);
+    }
+
+    public Duration interval() {
+        return interval.length();
     }
 
     /** Bytes read since the node started. */
@@ -133,18 +154,36 @@ public final class Scrubber implements AutoCloseable {
         Cursor cursor;
         synchronized (this) {
             while (progress == null || !progress.isRunning()) {
-                wait();
-                pause(0);
+                long now = clock.millis();
+                if (progress != null && progress.latestMs() > now + MAX_CLOCK_SKEW.toMillis()) {
+                    // The clock was ahead, and these times would put off all scrubs.
+                    progress = null;
+                }
+                long waitMs = Math.max(
+                        interval.waitMs(progress, now),
+                        TimeUnit.NANOSECONDS.toMillis(settledNanos - System.nanoTime()));
+                if (waitMs > 0) {
+                    // The machine may sleep, or its clock may be set.
+                    wait(Math.min(waitMs, MAX_CLOCK_SKEW.toMillis()));
+                    pause(0);
+                } else {
+                    progress = ScrubProgress.begin(progress == null ? 0 : progress.dueMs(), now, progress);
+                }
             }
             cursor = progress.cursor();
         }
-        return cursor != null && raft.groups().contains(cursor.group())
+        return cursor != null && replicas().contains(cursor.group())
                 ? Optional.of(cursor)
                 : firstAfter(cursor == null ? "" : cursor.group().toString());
     }
 
+    /** Includes the replicas that are stopped. */
+    private Set<UUID> replicas() {
+        return Sets.union(Set.copyOf(raft.groups()), raft.stopped().status().keySet());
+    }
+
     private Optional<Cursor> firstAfter(String group) {
-        return raft.groups().stream()
+        return replicas().stream()
                 .filter(each -> each.toString().compareTo(group) > 0)
                 .min(Comparator.comparing(UUID::toString))
                 .map(Cursor::start);
@@ -160,7 +199,12 @@ public final class Scrubber implements AutoCloseable {
             try {
                 piece = new ReplicaScrub(raft.replica(at.group())).read(at);
             } catch (CallException e) {
-                // The replica is being opened or closed.
+                // The replica is stopped, or is being opened or closed.
+                if (System.nanoTime() - settledNanos < 0) {
+                    pause(TimeUnit.SECONDS.toNanos(1));
+                    continue;
+                }
+                leaveOut(at.group());
                 break;
             }
             if (piece.badState() != null) {
@@ -186,6 +230,15 @@ public final class Scrubber implements AutoCloseable {
         } else {
             advance(next.get(), 0, 0);
             save();
+        }
+    }
+
+    private void leaveOut(UUID group) {
+        if (replicas().contains(group)) {
+            LOG.warn("the scrub leaves out group {}, whose replica is not running", group);
+            synchronized (this) {
+                progress = progress.partial();
+            }
         }
     }
 

@@ -96,7 +96,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
     @Override
     public void describe(DescribeRequest request, StreamObserver<DescribeResponse> observer) {
         GrpcCalls.answer(executor, observer, () -> {
-            DescribeResponse.Builder response = DescribeResponse.newBuilder().setNode(node());
+            DescribeResponse.Builder response = DescribeResponse.newBuilder().setNode(node(request.getClockMs()));
             // Stopped replicas are listed before and after, so that one that opens or stops meanwhile is not missed.
             Map<ByteString, ReplicaInfo> replicas = new LinkedHashMap<>();
             raft.describeStopped().forEach(stopped -> replicas.put(stopped.getGroupId(), stopped));
@@ -106,7 +106,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
         });
     }
 
-    private NodeInfo node() {
+    private NodeInfo node(long callersClockMs) {
         NodeConfig.Network network = config.network();
         NodeInfo.Builder info = NodeInfo.newBuilder()
                 .setAcceptsMover(true)
@@ -126,6 +126,11 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
                                 ? NodeState.NODE_STATE_STOPPING
                                 : space.isFull() ? NodeState.NODE_STATE_FULL : NodeState.NODE_STATE_READY);
         scrubber.info().ifPresent(info::setScrub);
+        info.setVerifiedMs(scrubber.verifiedMs());
+        long aheadMs = raft.clock().millis() - callersClockMs;
+        if (callersClockMs != 0 && Math.abs(aheadMs) > StoreLimits.MAX_CLOCK_SKEW.toMillis()) {
+            info.setClockAheadMs(aheadMs);
+        }
         return info.build();
     }
 
