@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.moorage.admin.audit.DoubtfulExtents;
 import io.moorage.admin.audit.ExtentAudit;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.control.ManagedVolume;
@@ -33,12 +34,14 @@ import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentPlacement;
+import io.moorage.protocol.v1.ExtentSource;
 import io.moorage.protocol.v1.HoldExtents;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.SetClosed;
+import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
 import io.moorage.testkit.DiskDamage;
@@ -59,6 +62,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -147,7 +151,7 @@ class DataGroupsTest {
 
     /** The upload's process may die after the data group has logged the extent and before any replica has the bytes. */
     @Test
-    void groupIsCompleteWithoutTheExtentsOfAnAbandonedUpload() throws Exception {
+    void onlyItsHomeGroupTellsAnAbandonedUploadFromALoss() throws Exception {
         start(3, Map.of());
         ManagedVolume home = cluster.status("photos");
         GroupId data = snapshot().ledGroups().stream()
@@ -168,22 +172,49 @@ class DataGroupsTest {
         cluster.stop(1);
         cluster.start(1);
         await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(cluster.replica(1, data))
-                        .hasValueSatisfying(replica -> assertThat(replica.getState())
-                                .as(replica.getReason())
-                                .isEqualTo(ReplicaState.REPLICA_STATE_READY)));
+                .until(() -> cluster.replica(1, data)
+                        .filter(replica -> replica.getDoubtfulExtents() == 1)
+                        .isPresent());
+        assertThat(cluster.replica(1, data).orElseThrow()).satisfies(replica -> {
+            assertThat(replica.getState()).isEqualTo(ReplicaState.REPLICA_STATE_CATCHING_UP);
+            assertThat(replica.getReason()).contains("whether they are in use");
+        });
+        resolveDoubtsUntil(data, replica -> replica.getState() == ReplicaState.REPLICA_STATE_READY);
 
-        // Entries refer to such an extent, so that it is lost.
-        Extent lost = hold.getExtents(0).toBuilder().setIdHigh(8).build();
-        HoldExtents referenced = hold.toBuilder()
+        // An entry refers to such an extent, and no replica has it.
+        put(cluster.client().store(TestControlPlane.reference(home)), "lost", new byte[MIB], CallOptions.DEFAULT);
+        StoredExtent stored = cluster.client()
+                .extents()
+                .list(home.group(), home.volume().getId(), null, 1, 0)
+                .getExtents(0);
+        Extent lost =
+                stored.getExtent().toBuilder().setIdLow(StoreLimits.INLINE_IDS).build();
+        Extent place = lost.toBuilder().setGroupId(data.toBytes()).build();
+        cluster.client()
+                .submit(
+                        home.group(),
+                        ExtentCalls.swap(home.volume(), stored, place, System.currentTimeMillis()),
+                        CallOptions.DEFAULT);
+        HoldExtents moved = hold.toBuilder()
                 .clearExtents()
                 .addExtents(lost)
-                .setReferenced(true)
+                .setSource(ExtentSource.newBuilder()
+                        .setGroupId(home.group().toBytes())
+                        .addAllAddresses(cluster.serviceAddresses())
+                        .addExtents(lost.toBuilder().setOwnerId(home.volume().getId())))
                 .build();
-        cluster.client()
-                .submit(data, Command.newBuilder().setHoldExtents(referenced).build(), CallOptions.DEFAULT);
-        await().atMost(TIMEOUT)
-                .until(() -> cluster.replica(1, data).orElseThrow().getMissingExtents() == 1);
+        cluster.client().submit(data, Command.newBuilder().setHoldExtents(moved).build(), CallOptions.DEFAULT);
+        resolveDoubtsUntil(data, replica -> replica.getReason().contains("1 are in use"));
+        assertThat(cluster.replica(1, data).orElseThrow().getState()).isEqualTo(ReplicaState.REPLICA_STATE_CATCHING_UP);
+    }
+
+    /** Asks the home groups, as the operator does, until the replica on the second node meets a condition. */
+    private void resolveDoubtsUntil(GroupId data, Predicate<ReplicaInfo> condition) {
+        await().atMost(TIMEOUT).ignoreException(MoorageException.class).until(() -> {
+            DoubtfulExtents doubts = new DoubtfulExtents(cluster.client(), snapshot(), home -> true);
+            doubts.groups().forEach(doubts::resolve);
+            return cluster.replica(1, data).filter(condition).isPresent();
+        });
     }
 
     /**

@@ -46,6 +46,7 @@ import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -386,6 +387,35 @@ class ErasureCodingTest {
         cluster.start(0);
         awaitAllShards(striped);
         checkAll();
+    }
+
+    @Test
+    void shardsThatCannotBeRebuiltCountAsMissingUntilTheirFileIsDeleted() throws Exception {
+        start(3, new ErasureCode(2, 1));
+        write("lost", MIB);
+        code(Duration.ZERO);
+        for (int node : List.of(1, 2)) {
+            cluster.stop(node);
+        }
+        for (int node : List.of(1, 2)) {
+            DiskDamage.deleteTree(cluster.directory(node, striped).resolve("extents"));
+            cluster.start(node);
+        }
+
+        await().atMost(TIMEOUT)
+                .until(() -> IntStream.of(1, 2)
+                        .allMatch(node -> cluster.replica(node, striped)
+                                .filter(replica -> replica.getReason().contains("1 are in use"))
+                                .isPresent()));
+        assertThat(group(striped).hasHealthyMajority()).isFalse();
+        assertThat(LossTolerance.ofBytes(snapshot(), store.volume().group(), volume()))
+                .isEqualTo(new LossTolerance(0, 0));
+        assertThat(VolumeCheck.run(client, store.volume(), false).unreadableKeys())
+                .containsExactly("lost");
+
+        store.delete("lost", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+        Outboxes.deliver(client, snapshot());
+        awaitAllShards(striped);
     }
 
     private void recover(Set<String> lost) {

@@ -1,5 +1,6 @@
 package io.moorage.testkit;
 
+import io.moorage.admin.audit.DoubtfulExtents;
 import io.moorage.admin.membership.MembershipPlanner;
 import io.moorage.admin.membership.MembershipPolicy;
 import io.moorage.admin.membership.MembershipStep;
@@ -52,6 +53,7 @@ public final class Healer implements AutoCloseable {
     private void round() {
         try {
             ClusterSnapshot cluster = new ClusterSnapshot(client.admin().describe(NODE_TIMEOUT));
+            resolveDoubts(cluster);
             int replicas = TestControlPlane.replicas(cluster.nodes());
             MembershipPolicy policy = new MembershipPolicy(
                     group -> ErasureCode.of(group)
@@ -78,6 +80,17 @@ public final class Healer implements AutoCloseable {
             log("no change, because " + e.getMessage());
         } catch (RuntimeException e) {
             log("failed: " + e);
+        }
+    }
+
+    private void resolveDoubts(ClusterSnapshot cluster) {
+        DoubtfulExtents doubts = new DoubtfulExtents(client, cluster, home -> true);
+        for (GroupSnapshot group : doubts.groups()) {
+            try {
+                doubts.resolve(group);
+            } catch (MoorageException e) {
+                log("extents stay doubtful, because " + e.getMessage());
+            }
         }
     }
 

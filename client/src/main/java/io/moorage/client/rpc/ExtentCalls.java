@@ -20,6 +20,8 @@ import io.moorage.protocol.v1.ExtentOwner;
 import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.ExtentServiceGrpc.ExtentServiceFutureStub;
 import io.moorage.protocol.v1.FindMissingRequest;
+import io.moorage.protocol.v1.ListDoubtfulRequest;
+import io.moorage.protocol.v1.ListDoubtfulResponse;
 import io.moorage.protocol.v1.ListExtentsRequest;
 import io.moorage.protocol.v1.ListExtentsResponse;
 import io.moorage.protocol.v1.ListOwnersRequest;
@@ -31,6 +33,7 @@ import io.moorage.protocol.v1.PendingRelease;
 import io.moorage.protocol.v1.PlanTiersRequest;
 import io.moorage.protocol.v1.PlanTiersResponse;
 import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.protocol.v1.ResolveDoubtfulRequest;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
 import java.time.Duration;
@@ -115,6 +118,18 @@ public final class ExtentCalls {
         ListOwnersRequest request =
                 ListOwnersRequest.newBuilder().setGroupId(group.toBytes()).build();
         return onLeader(group, stub -> stub.listOwners(request)).getOwnersList();
+    }
+
+    /** Lists extents that a member cannot download, and of which it does not know whether they are in use. */
+    public ListDoubtfulResponse doubtful(Member member, GroupId group) {
+        ListDoubtfulRequest request =
+                ListDoubtfulRequest.newBuilder().setGroupId(group.toBytes()).build();
+        return call(member, TIMEOUT_SECONDS, stub -> stub.listDoubtful(request));
+    }
+
+    /** Tells a member which of its {@link #doubtful} extents are in use. */
+    public void resolveDoubtful(Member member, ResolveDoubtfulRequest answers) {
+        call(member, TIMEOUT_SECONDS, stub -> stub.resolveDoubtful(answers));
     }
 
     /** Compares references and counts of a volume in the state of a member. */

@@ -6,9 +6,7 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.moorage.protocol.Crc32c;
-import io.moorage.protocol.ErrorDetails;
 import io.moorage.protocol.Reasons;
-import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import io.moorage.protocol.v1.ReadExtentsResponse;
 import io.netty.buffer.ByteBuf;
@@ -41,13 +39,6 @@ public final class BulkRead implements AutoCloseable {
 
         public Failure(String message, @Nullable Throwable cause) {
             super(message, cause);
-        }
-
-        /** Whether the node has answered that it does not have the extent. */
-        public boolean isMissing() {
-            return ErrorDetails.of(this)
-                    .filter(detail -> detail.getCode() == ErrorCode.ERROR_CODE_EXTENT_MISSING)
-                    .isPresent();
         }
     }
 

@@ -46,16 +46,8 @@ public final class StripeRead implements AutoCloseable {
     public static final class TooFewShardsException extends IOException {
         private static final long serialVersionUID = 1;
 
-        private final int missing;
-
-        TooFewShardsException(String message, int missing) {
+        TooFewShardsException(String message) {
             super(message);
-            this.missing = missing;
-        }
-
-        /** Returns how many members have answered that they do not have their shard. */
-        public int missing() {
-            return missing;
         }
     }
 
@@ -160,10 +152,8 @@ public final class StripeRead implements AutoCloseable {
         List<Source> failed =
                 line.stream().filter(source -> source.failure != null).toList();
         String reasons = failed.stream().map(Source::describeFailure).collect(Collectors.joining());
-        return new TooFewShardsException(
-                "fewer than " + code.data() + " of " + code.width() + " shards can be read: "
-                        + (code.width() - line.size()) + " cannot be asked" + reasons,
-                (int) failed.stream().filter(Source::isMissing).count());
+        return new TooFewShardsException("fewer than " + code.data() + " of " + code.width() + " shards can be read: "
+                + (code.width() - line.size()) + " cannot be asked" + reasons);
     }
 
     private void copy(ByteSink out) throws IOException {
@@ -327,10 +317,6 @@ public final class StripeRead implements AutoCloseable {
                 call.close();
                 call = null;
             }
-        }
-
-        boolean isMissing() {
-            return failure != null && failure.isMissing();
         }
 
         String describeFailure() {

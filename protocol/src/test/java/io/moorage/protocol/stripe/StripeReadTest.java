@@ -152,9 +152,7 @@ class StripeReadTest {
         Group group = new Group(FOUR_TWO, bytes(new Random(5), 8 * CELL_BYTES), 0);
         group.lose(0b100110, false);
         assertThatThrownBy(() -> group.check(0, 8 * CELL_BYTES))
-                .isInstanceOfSatisfying(
-                        StripeRead.TooFewShardsException.class,
-                        e -> assertThat(e.missing()).isEqualTo(3))
+                .isInstanceOf(StripeRead.TooFewShardsException.class)
                 .hasMessageContaining("fewer than 4 of 6 shards");
         group.lose(0b100110, true);
         assertThatThrownBy(() -> group.check(0, 8 * CELL_BYTES)).hasMessageContaining("3 cannot be asked");

@@ -56,14 +56,6 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
     /** Writes are direct, so each one waits for the disk. */
     private static final int WRITE_BYTES = 1 << 20;
 
-    enum Outcome {
-        COPIED,
-        /** The nodes have answered that they lack the extent, or too many of its shards. */
-        NOWHERE,
-        /** A node did not answer, its copy is corrupt, or the disk has failed. */
-        FAILED
-    }
-
     /** A part of the source that has been requested. */
     private interface Window extends AutoCloseable {
         void transferTo(ByteSink out) throws IOException;
@@ -72,8 +64,8 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
         void close();
     }
 
-    /** Reads the whole extent from a group of copies or of shards: another group, or the other members of this one. */
-    Outcome from(ExtentCopy source, boolean isHealing) throws InterruptedIOException {
+    /** Reads the whole extent from a group of copies or of shards: another group, or the other members of this one. Returns whether that has worked. */
+    boolean from(ExtentCopy source, boolean isHealing) throws InterruptedIOException {
         // All members of a group read an extent that moves to it, and they share the source's page cache.
         ReadExtentsRequest request = request(source.group(), source.source().getOwnerId(), isHealing);
         Extent whole = Extent.newBuilder()
@@ -89,7 +81,7 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
                 : fromCopies(request, source.addresses(), whole);
     }
 
-    private Outcome fromCopies(ReadExtentsRequest request, List<String> addresses, Extent whole)
+    private boolean fromCopies(ReadExtentsRequest request, List<String> addresses, Extent whole)
             throws InterruptedIOException {
         // By the id, so that all members share the load, and those that copy the same extent share a page cache.
         List<String> order = new ArrayList<>(addresses);
@@ -97,7 +89,6 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
         Collections.rotate(order, (int) extent.idHigh());
         order.sort(Comparator.comparing(address -> peers.bulk(address).wasSlowLately()));
         ErasureCode code = share.code();
-        boolean isNowhere = !order.isEmpty();
         for (String address : order) {
             try {
                 if (code != null && code.shardIn(share.slot(), extent.idHigh()) < code.data()) {
@@ -107,13 +98,12 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
                 } else {
                     store(whole, true, COPY_WINDOW_BYTES, range -> copyWindow(address, request, List.of(range)));
                 }
-                return Outcome.COPIED;
+                return true;
             } catch (IOException e) {
                 noteFailure(address, e);
-                isNowhere &= e instanceof BulkRead.Failure failure && failure.isMissing();
             }
         }
-        return isNowhere ? Outcome.NOWHERE : Outcome.FAILED;
+        return false;
     }
 
     /** Returns where the extent has a range of this replica's data shard, which begins with a cell. */
@@ -130,16 +120,13 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
         return cells;
     }
 
-    private Outcome fromShards(ErasureCode code, Shards shards, Extent whole) throws InterruptedIOException {
+    private boolean fromShards(ErasureCode code, Shards shards, Extent whole) throws InterruptedIOException {
         try {
             store(whole, true, code.data() * SHARD_WINDOW_BYTES, range -> stripeWindow(code, shards, range));
-            return Outcome.COPIED;
+            return true;
         } catch (IOException e) {
             noteFailure("its shards", e);
-            // This replica lacks its own shard too.
-            return e instanceof StripeRead.TooFewShardsException few && few.missing() >= code.parity()
-                    ? Outcome.NOWHERE
-                    : Outcome.FAILED;
+            return false;
         }
     }
 

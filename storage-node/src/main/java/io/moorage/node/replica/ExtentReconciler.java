@@ -5,19 +5,16 @@ import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentReader;
 import io.moorage.node.extent.ExtentStore;
-import io.moorage.node.replica.ExtentDownload.Outcome;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.StoreView;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.stripe.MemberShards;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Member;
-import io.moorage.protocol.v1.Slot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -30,7 +27,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,6 +49,9 @@ final class ExtentReconciler implements DownloadPool.Queue {
      */
     private static final long ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+    /** The mover gives up a move that makes no progress for so long. */
+    private static final long MOVE_PATIENCE_MS = 60_000;
+
     private final UUID group;
     private final Path releasedFile;
     private final ReplicaResources resources;
@@ -60,9 +59,10 @@ final class ExtentReconciler implements DownloadPool.Queue {
     private final Supplier<GroupStore> store;
     private final Supplier<Replica.Reading> readNow;
     private final BooleanSupplier isWorking;
-    private final MissingExtents missing = new MissingExtents();
+    private final MissingExtents missing = new MissingExtents(System::nanoTime);
     private final ExtentReaper reaper;
     private final AtomicLong repaired = new AtomicLong();
+    private final long createdMs;
     private ExtentStore extents;
     private volatile Share share;
 
@@ -89,6 +89,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
         this.store = store;
         this.readNow = readNow;
         this.isWorking = isWorking;
+        this.createdMs = resources.clock().millis();
         this.reaper = new ExtentReaper(resources.extentOptions(), resources.clock(), System::nanoTime);
     }
 
@@ -138,6 +139,18 @@ final class ExtentReconciler implements DownloadPool.Queue {
     /** Number of extents that have to be downloaded. */
     int missing() {
         return missing.overdue();
+    }
+
+    String describeMissing() {
+        return missing.describe();
+    }
+
+    List<ExtentKey> doubtful() {
+        return missing.doubtful();
+    }
+
+    void resolveDoubt(ExtentKey key, boolean isUsed) {
+        missing.resolve(key, isUsed);
     }
 
     List<ExtentRef> missingOf(long volume) {
@@ -190,7 +203,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
         for (ExtentCopy copy : outcome.copies()) {
             reaper.referenced(share.keyOf(MissingExtents.key(copy.extent())));
             if (lacks(share, copy.extent())) {
-                missing.add(copy);
+                missing.add(copy, isMoveUnderWay(committedMs));
             }
         }
         if (!outcome.copies().isEmpty()) {
@@ -215,6 +228,14 @@ final class ExtentReconciler implements DownloadPool.Queue {
     private long arrivalNanos(long committedMs) {
         long age = TimeUnit.MILLISECONDS.toNanos(resources.clock().millis() - committedMs);
         return Math.max(0, Math.min(ARRIVAL_NANOS, ARRIVAL_NANOS - age));
+    }
+
+    /**
+     * Whether the mover still waits for this replica before it lets entries refer to a copy. It does not if the log entry is replayed, after
+     * a restart or on a new member.
+     */
+    private boolean isMoveUnderWay(long committedMs) {
+        return committedMs >= Math.max(createdMs, resources.clock().millis() - MOVE_PATIENCE_MS);
     }
 
     /** Reads an extent and verifies its checksums; schedules a download if it is corrupt or unreadable. */
@@ -344,21 +365,21 @@ final class ExtentReconciler implements DownloadPool.Queue {
     private void download(MissingExtents.Download download) throws IOException {
         Share present = share;
         ExtentRef extent = find(MissingExtents.key(download.extent())).orElse(null);
-        Outcome outcome = extent == null || isGood(present, extent)
-                ? Outcome.COPIED
-                : fetch(new ExtentDownload(extents, resources.peers(), present, extent), download.source());
-        if (outcome == Outcome.COPIED && present == share) {
+        boolean isStored = extent == null
+                || isGood(present, extent)
+                || fetch(new ExtentDownload(extents, resources.peers(), present, extent), download.source());
+        if (isStored && present == share) {
             missing.remove(download.extent());
             repaired.incrementAndGet();
-        } else if (outcome == Outcome.NOWHERE && !mayHaveLostShards(present) && mayBeAbandoned(extent)) {
-            missing.abandoned(extent);
+        } else if (!isStored) {
+            missing.failed(extent, isHeldInAdvance(extent));
         }
     }
 
     /** @param source null: only members of this group may have the extent */
-    private Outcome fetch(ExtentDownload download, ExtentCopy source) throws IOException {
-        if (source != null && download.from(source, false) == Outcome.COPIED) {
-            return Outcome.COPIED;
+    private boolean fetch(ExtentDownload download, ExtentCopy source) throws IOException {
+        if (source != null && download.from(source, false)) {
+            return true;
         }
         List<Member> others = members.get();
         List<String> addresses = others.stream().map(Member::getServiceAddress).toList();
@@ -366,7 +387,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
             addresses = new ArrayList<>(MemberShards.addresses(store.get().redundancy(), others));
             String holder = addresses.set(download.share().slot(), "");
             if (!holder.isEmpty() && download.fromOwner(GroupId.bytes(group), holder)) {
-                return Outcome.COPIED;
+                return true;
             }
         }
         ExtentRef extent = download.extent();
@@ -378,28 +399,10 @@ final class ExtentReconciler implements DownloadPool.Queue {
         return download.from(new ExtentCopy(extent, GroupId.bytes(group), id, addresses), true);
     }
 
-    /** Whether so many owners of other slots have left that an extent may lack too many shards although it once had all. */
-    private boolean mayHaveLostShards(Share present) {
-        if (present.code() == null) {
-            return false;
-        }
-        List<String> others = members.get().stream().map(Member::getNodeId).toList();
-        List<Slot> slots = store.get().redundancy().getSlotsList();
-        return IntStream.range(0, slots.size())
-                        .filter(i -> i != present.slot()
-                                && !others.contains(slots.get(i).getOwner()))
-                        .count()
-                >= present.code().parity();
-    }
-
-    /**
-     * Whether no entry may refer to an extent that no member has: a data group logs extents while they are uploaded or copied, and
-     * that may have failed. After {@link StoreLimits#MAX_UPLOAD_TIME} the audit will have freed it, or it is lost.
-     */
-    private boolean mayBeAbandoned(ExtentRef extent) {
+    /** Whether this group logged an extent before its upload or move had ended, so that only the home group knows if it is in use. */
+    private boolean isHeldInAdvance(ExtentRef extent) {
         try (Replica.Reading reading = readNow.get()) {
-            long heldAtMs = reading.view().heldAtMs(extent.volumeId(), extent.idHigh(), extent.idLow());
-            return resources.clock().millis() - heldAtMs < StoreLimits.MAX_UPLOAD_TIME.toMillis();
+            return reading.view().heldAtMs(extent.volumeId(), extent.idHigh(), extent.idLow()) != 0;
         }
     }
 

@@ -9,26 +9,85 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
  * Queue of extents to download: the state refers to them, and this replica has no good copy. Failed downloads are retried with a
  * back-off of 1 s, doubling to 1 min. The queue is bounded; the next audit finds what did not fit. Thread-safe.
+ *
+ * <p>A data group logs extents while they are uploaded or moved, and that may fail. So an extent that cannot be downloaded is either lost
+ * or was never used, and only its home group knows which. It counts as missing unless the home group has lately said that it is unused.
  */
 final class MissingExtents {
     private static final int MAX_EXTENTS = 100_000;
     /** An extent that its writer has not delivered this long after it was expected counts as missing. */
     private static final long LATE_NANOS = 2_000_000_000L;
 
-    /**
-     * @param source where another group has the extent; null: only members of this group may have it
-     * @param expected whether the writer may still deliver it
-     * @param abandoned whether its writer has probably given up, so that it is not missing
-     */
-    record Download(
-            ExtentRef extent, ExtentCopy source, boolean expected, boolean abandoned, long dueNanos, int attempts) {}
+    /** An upload may be committed at any time, so the answer "unused" is asked for again after this time. */
+    private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(20);
 
-    private final Map<ExtentKey, Download> downloads = new LinkedHashMap<>();
+    /** Without a new answer, an unused extent counts as missing again after this time. */
+    private static final long UNUSED_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+    /**
+     * Why a replica has no good copy of an extent.
+     *
+     * <pre>
+     *   EXPECTED ──▶ QUEUED ─┬─▶ DOUBTFUL ──▶ UNUSED ──▶ UNAVAILABLE     DOUBTFUL may also skip UNUSED
+     *               MOVING ──┴─▶ UNAVAILABLE
+     * </pre>
+     */
+    private enum State {
+        /** Its writer may still deliver it. */
+        EXPECTED,
+        /** It moves here from another group, and no entry relies on this copy yet. */
+        MOVING,
+        /** No download has failed yet. */
+        QUEUED,
+        /** A download has failed, and the home group has not said whether the extent is in use. */
+        DOUBTFUL,
+        /** A download has failed, and the home group did not refer to the extent when it was asked. */
+        UNUSED,
+        /** A download has failed, and the extent is in use. */
+        UNAVAILABLE
+    }
+
+    /** @param source where another group has the extent; null: only members of this group may have it */
+    record Download(ExtentRef extent, ExtentCopy source) {}
+
+    private static final class Item {
+        final Download download;
+        State state;
+        long dueNanos;
+        int attempts;
+
+        /** When the home group last said that the extent is unused. */
+        long answeredNanos;
+
+        Item(Download download, State state, long dueNanos) {
+            this.download = download;
+            this.state = state;
+            this.dueNanos = dueNanos;
+        }
+
+        boolean isMissing(long now) {
+            return switch (state) {
+                case EXPECTED -> now - dueNanos > LATE_NANOS;
+                case MOVING -> false;
+                case UNUSED -> now - answeredNanos > UNUSED_NANOS;
+                case QUEUED, DOUBTFUL, UNAVAILABLE -> true;
+            };
+        }
+
+        boolean needsAnswer(long now) {
+            return state == State.DOUBTFUL || state == State.UNUSED && now - answeredNanos > ASK_AGAIN_NANOS;
+        }
+    }
+
+    private final LongSupplier nanoTime;
+    private final Map<ExtentKey, Item> downloads = new LinkedHashMap<>();
 
     /** Extents that are being downloaded. */
     private final Set<ExtentKey> running = new HashSet<>();
@@ -38,26 +97,51 @@ final class MissingExtents {
     /** Length of the extents that did not fit since the last audit began. */
     private long overflownBytes;
 
+    MissingExtents(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
+
     /** @param delayNanos time that the writer still has to deliver the extent */
     synchronized void add(ExtentRef extent, long delayNanos) {
         if (hasRoom(extent)) {
+            State state = delayNanos > 0 ? State.EXPECTED : State.QUEUED;
             downloads.putIfAbsent(
-                    key(extent), new Download(extent, null, delayNanos > 0, false, System.nanoTime() + delayNanos, 0));
+                    key(extent), new Item(new Download(extent, null), state, nanoTime.getAsLong() + delayNanos));
         }
     }
 
-    /** Adds an extent that moves here from another group. No entry relies on this copy yet. */
-    synchronized void add(ExtentCopy copy) {
+    /** Adds an extent that moves here from another group. @param isUnderWay whether no entry can rely on this copy yet */
+    synchronized void add(ExtentCopy copy, boolean isUnderWay) {
         if (hasRoom(copy.extent())) {
-            downloads.put(key(copy.extent()), new Download(copy.extent(), copy, true, false, System.nanoTime(), 0));
+            State state = isUnderWay ? State.MOVING : State.QUEUED;
+            downloads.put(key(copy.extent()), new Item(new Download(copy.extent(), copy), state, nanoTime.getAsLong()));
         }
     }
 
-    /** Notes that no member has an extent, and that no entry need refer to it. It is still looked for. */
-    synchronized void abandoned(ExtentRef extent) {
-        downloads.computeIfPresent(
-                key(extent),
-                (key, old) -> new Download(old.extent, old.source, false, true, old.dueNanos, old.attempts));
+    /** Notes that a download has failed. @param mayBeUnused whether only the home group knows if the extent is in use */
+    synchronized void failed(ExtentRef extent, boolean mayBeUnused) {
+        Item item = downloads.get(key(extent));
+        if (item != null && (item.state == State.QUEUED || item.state == State.MOVING)) {
+            item.state = mayBeUnused ? State.DOUBTFUL : State.UNAVAILABLE;
+        }
+    }
+
+    /** Returns the extents about which their home groups have to be asked. */
+    synchronized List<ExtentKey> doubtful() {
+        long now = nanoTime.getAsLong();
+        return downloads.entrySet().stream()
+                .filter(entry -> entry.getValue().needsAnswer(now))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** Notes the home group's answer. An unused extent is still looked for. */
+    synchronized void resolve(ExtentKey key, boolean isUsed) {
+        Item item = downloads.get(key);
+        if (item != null && (item.state == State.DOUBTFUL || item.state == State.UNUSED)) {
+            item.state = isUsed ? State.UNAVAILABLE : State.UNUSED;
+            item.answeredNanos = nanoTime.getAsLong();
+        }
     }
 
     private boolean hasRoom(ExtentRef extent) {
@@ -84,7 +168,7 @@ final class MissingExtents {
     /** Returns the extents of a volume. */
     synchronized List<ExtentRef> of(long volume) {
         return downloads.values().stream()
-                .map(Download::extent)
+                .map(item -> item.download.extent())
                 .filter(extent -> extent.volumeId() == volume)
                 .toList();
     }
@@ -94,8 +178,8 @@ final class MissingExtents {
     }
 
     /**
-     * Number of extents without those that their writers are still delivering or have abandoned, or that move here. At least 1 while some
-     * did not fit.
+     * Number of extents without those that their writers are still delivering, that move here, or that are known to be unused. At least 1
+     * while some did not fit.
      */
     synchronized int overdue() {
         return Math.max(overflown ? 1 : 0, (int) overdueDownloads().count());
@@ -105,16 +189,34 @@ final class MissingExtents {
     synchronized long overdueBytes() {
         return overflownBytes
                 + overdueDownloads()
-                        .mapToLong(download -> download.extent.storedLength())
+                        .mapToLong(item -> item.download.extent().storedLength())
                         .sum();
     }
 
-    private Stream<Download> overdueDownloads() {
-        long now = System.nanoTime();
-        return downloads.values().stream()
-                .filter(download -> download.source == null
-                        && !download.abandoned
-                        && (!download.expected || now - download.dueNanos > LATE_NANOS));
+    private Stream<Item> overdueDownloads() {
+        long now = nanoTime.getAsLong();
+        return downloads.values().stream().filter(item -> item.isMissing(now));
+    }
+
+    /** Explains the {@link #overdue} extents in a clause. */
+    synchronized String describe() {
+        long unavailable = overdueDownloads()
+                .filter(item -> item.state == State.UNAVAILABLE)
+                .count();
+        long unknown = overdueDownloads()
+                .filter(item -> item.state == State.DOUBTFUL || item.state == State.UNUSED)
+                .count();
+        String text = overdue() + " extents to fetch";
+        if (unavailable > 0) {
+            text += "; " + unavailable
+                    + " are in use and cannot be fetched now, and `moorage fsck` names files that cannot be read";
+        }
+        if (unknown > 0) {
+            text += "; " + unknown
+                    + " cannot be fetched now, and count as missing until the operator learns from their home group"
+                    + " whether they are in use";
+        }
+        return text;
     }
 
     synchronized boolean hasOverflown() {
@@ -144,22 +246,18 @@ final class MissingExtents {
 
     /** Returns an extent that is due and not being downloaded, and schedules its next attempt. */
     synchronized Optional<Download> next() {
-        long now = System.nanoTime();
-        for (Map.Entry<ExtentKey, Download> entry : downloads.entrySet()) {
-            Download download = entry.getValue();
-            if (download.dueNanos - now <= 0 && running.add(entry.getKey())) {
-                long backoffNanos = Math.min(60_000_000_000L, 1_000_000_000L << Math.min(download.attempts, 6));
-                downloads.remove(entry.getKey());
-                downloads.put(
-                        entry.getKey(),
-                        new Download(
-                                download.extent,
-                                download.source,
-                                false,
-                                download.abandoned,
-                                now + backoffNanos,
-                                download.attempts + 1));
-                return Optional.of(download);
+        long now = nanoTime.getAsLong();
+        for (Map.Entry<ExtentKey, Item> entry : downloads.entrySet()) {
+            ExtentKey key = entry.getKey();
+            Item item = entry.getValue();
+            if (item.dueNanos - now <= 0 && running.add(key)) {
+                item.dueNanos = now + Math.min(60_000_000_000L, 1_000_000_000L << Math.min(item.attempts, 6));
+                item.attempts++;
+                item.state = item.state == State.EXPECTED ? State.QUEUED : item.state;
+                // To the end of the queue.
+                downloads.remove(key);
+                downloads.put(key, item);
+                return Optional.of(item.download);
             }
         }
         return Optional.empty();

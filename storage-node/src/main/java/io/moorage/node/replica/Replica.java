@@ -437,6 +437,21 @@ public final class Replica {
         return reconciler.missingBytes();
     }
 
+    /** Explains in a clause why extents are missing. */
+    public String describeMissing() {
+        return reconciler.describeMissing();
+    }
+
+    /** Returns the extents that cannot be downloaded, and about which their home groups have to be asked. */
+    public List<ExtentKey> doubtfulExtents() {
+        return reconciler.doubtful();
+    }
+
+    /** Notes whether the home group refers to one of the {@link #doubtfulExtents}. */
+    public void resolveDoubt(ExtentKey key, boolean isUsed) {
+        reconciler.resolveDoubt(key, isUsed);
+    }
+
     /** In a striped group: the slot whose shards {@link #missingExtents} counts. */
     public OptionalInt slot() {
         return reconciler.slot();

@@ -26,6 +26,8 @@ import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.FindMissingRequest;
 import io.moorage.protocol.v1.FindMissingResponse;
+import io.moorage.protocol.v1.ListDoubtfulRequest;
+import io.moorage.protocol.v1.ListDoubtfulResponse;
 import io.moorage.protocol.v1.ListExtentsRequest;
 import io.moorage.protocol.v1.ListExtentsResponse;
 import io.moorage.protocol.v1.ListIncompleteRequest;
@@ -38,6 +40,8 @@ import io.moorage.protocol.v1.PlanTiersRequest;
 import io.moorage.protocol.v1.PlanTiersResponse;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import io.moorage.protocol.v1.ReadExtentsResponse;
+import io.moorage.protocol.v1.ResolveDoubtfulRequest;
+import io.moorage.protocol.v1.ResolveDoubtfulResponse;
 import io.moorage.protocol.v1.WriteExtentRequest;
 import io.moorage.protocol.v1.WriteExtentResponse;
 import io.netty.buffer.ByteBuf;
@@ -52,6 +56,7 @@ import java.util.concurrent.Executor;
 /** Writes, reads and frees extents of this node's replicas, and lists entries whose extents are missing here. */
 public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImplBase {
     private static final int MAX_LISTED = 10_000;
+    private static final int MAX_DOUBTFUL = 1000;
     /** Releases listed for each data group. */
     private static final int MAX_RELEASES = 100;
 
@@ -251,6 +256,37 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
                         .build();
             }
         });
+    }
+
+    @Override
+    public void listDoubtful(ListDoubtfulRequest request, StreamObserver<ListDoubtfulResponse> observer) {
+        GrpcCalls.answer(executor, observer, () -> {
+            Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
+            ListDoubtfulResponse.Builder response = ListDoubtfulResponse.newBuilder();
+            replica.doubtfulExtents().stream()
+                    .limit(MAX_DOUBTFUL)
+                    .forEach(key -> response.addExtentsBuilder()
+                            .setOwnerId(key.volume())
+                            .setIdHigh(key.high())
+                            .setIdLow(key.low()));
+            try (Replica.Reading reading = replica.readNow()) {
+                return response.addAllOwners(reading.view().extentOwners()).build();
+            }
+        });
+    }
+
+    @Override
+    public void resolveDoubtful(ResolveDoubtfulRequest request, StreamObserver<ResolveDoubtfulResponse> observer) {
+        GrpcCalls.answer(executor, observer, () -> {
+            Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
+            request.getUsedList().forEach(extent -> replica.resolveDoubt(keyOf(extent), true));
+            request.getUnusedList().forEach(extent -> replica.resolveDoubt(keyOf(extent), false));
+            return ResolveDoubtfulResponse.getDefaultInstance();
+        });
+    }
+
+    private static ExtentKey keyOf(Extent held) {
+        return new ExtentKey(held.getOwnerId(), held.getIdHigh(), held.getIdLow());
     }
 
     /** Finds entries of a volume with extents that this replica lacks, or that are lost in another group. One call reads a bounded part of the volume. */

@@ -1,5 +1,6 @@
 package io.moorage.operator.cluster.groups;
 
+import io.moorage.admin.audit.DoubtfulExtents;
 import io.moorage.admin.membership.MembershipPlanner;
 import io.moorage.admin.membership.MembershipPolicy;
 import io.moorage.admin.membership.MembershipStep;
@@ -9,6 +10,7 @@ import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
 import io.moorage.operator.common.EventRecorder;
@@ -76,6 +78,7 @@ public final class GroupManager {
         boolean creatingSystemVolume = createSystemVolume(cluster, client, plan, snapshot, onTaskEnd);
         boolean busy = !creation.groups().isEmpty() || creatingSystemVolume;
 
+        resolveDoubts(cluster, client, snapshot, onTaskEnd);
         MembershipPlanner planner = new MembershipPlanner(policy, snapshot);
         List<MembershipStep> healing = planner.plan();
         for (MembershipStep step : healing) {
@@ -111,6 +114,19 @@ public final class GroupManager {
                             tasks.start(step.group(), step.what(), () -> step.execute(client.admin()), onTaskEnd));
         }
         return new GroupChanges(busy || running, blocked);
+    }
+
+    /** Runs beside the changes of a group, so that a home group that does not answer delays none of them. */
+    private void resolveDoubts(
+            StorageCluster cluster, MoorageClient client, ClusterSnapshot snapshot, Runnable onTaskEnd) {
+        DoubtfulExtents doubts = new DoubtfulExtents(client, snapshot, home -> GroupPlan.existedBefore(cluster, home));
+        for (GroupSnapshot group : doubts.groups()) {
+            tasks.startSlow(
+                    "extents of group " + group.id(),
+                    "asking their home groups whether they are in use",
+                    () -> doubts.resolve(group),
+                    onTaskEnd);
+        }
     }
 
     /** Moves replicas first, then leaders to their preferred nodes, then load away from a node that asks for relief. */

@@ -70,7 +70,7 @@ public final class GroupTasks implements AutoCloseable {
     /**
      * As {@link #start}, for a task that may take as long as copying a group. Other tasks do not wait for it.
      *
-     * @param subject a group, or the UID of a cluster
+     * @param subject a group, the UID of a cluster, or the name of other work
      */
     public boolean startSlow(Object subject, String description, Runnable task, Runnable onEnd) {
         return start(slowExecutor, subject, description, task, onEnd);

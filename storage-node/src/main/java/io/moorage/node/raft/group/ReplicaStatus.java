@@ -57,6 +57,7 @@ public record ReplicaStatus(boolean isLeader, String leader, List<Member> member
                 .addAllMembers(members)
                 .setMissingExtents(replica.missingExtents())
                 .setMissingBytes(replica.missingBytes())
+                .setDoubtfulExtents(replica.doubtfulExtents().size())
                 .setReclaimableBytes(replica.reclaimableBytes());
         slot.ifPresent(status::setSlot);
         Redundancy redundancy = replica.store().redundancy();
@@ -164,7 +165,7 @@ public record ReplicaStatus(boolean isLeader, String leader, List<Member> member
             ReplicaState state = replica.reportedState();
             status.setState(state);
             if (state == ReplicaState.REPLICA_STATE_CATCHING_UP) {
-                status.setReason(replica.missingExtents() + " extents to fetch");
+                status.setReason(replica.describeMissing());
             }
         }
     }
