@@ -2,6 +2,7 @@ package io.moorage.admin.membership;
 
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.ReplicaHealth;
@@ -33,6 +34,7 @@ import java.util.TreeMap;
  *     too
  * @param missingExtents extents that the survivor's state refers to and it has no good copy of: these files cannot be
  *     read
+ * @param completeShards in a striped group, the slots of which a member that answers has all shards
  * @param volumes number of volumes in the group
  */
 public record GroupRecovery(
@@ -45,6 +47,7 @@ public record GroupRecovery(
         long lastLogIndex,
         long commitIndex,
         long missingExtents,
+        int completeShards,
         long volumes) {
 
     /** Ids of all members but the survivor. */
@@ -65,9 +68,14 @@ public record GroupRecovery(
         }
         Optional<ErasureCode> code = ErasureCode.of(group);
         if (code.isPresent()) {
-            if (1 + behind.size() < code.get().data()) {
-                losses.add("reads need " + code.get().data() + " shards and " + (1 + behind.size())
-                        + " survive: its files cannot be read unless lost disks come back. No shard is deleted");
+            if (completeShards < code.get().data()) {
+                int incomplete = 1 + behind.size() - completeShards;
+                losses.add("reads need " + code.get().data() + " shards and " + completeShards + " survive"
+                        + (incomplete > 0
+                                ? ", without " + incomplete + " on members that are still rebuilding theirs"
+                                : "")
+                        + ": its files " + (incomplete > 0 ? "may not be readable" : "cannot be read")
+                        + " unless lost disks come back. No shard is deleted");
             }
             losses.add("the logs on " + excluded()
                     + " never count again; these nodes join anew with the shards that they have");
@@ -160,6 +168,7 @@ public record GroupRecovery(
                 continues.getLastLogIndex(),
                 continues.getCommitIndex(),
                 continues.getMissingExtents(),
+                group.shards().map(GroupShards::countComplete).orElse(0),
                 continues.getVolumes());
     }
 

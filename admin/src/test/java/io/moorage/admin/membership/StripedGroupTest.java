@@ -122,6 +122,23 @@ class StripedGroupTest {
         assertThat(model.readableSlots()).isEqualTo(6);
     }
 
+    @Test
+    void recoveryDoesNotCountMembersThatAreStillRebuilding() {
+        Model model = new Model(new ErasureCode(2, 2), 4, 1);
+        model.isLeaderless = true;
+        model.nodes.get(2).isUp = false;
+        model.nodes.get(3).isUp = false;
+        assertThat(GroupRecovery.plan(model.snapshot(), model.id, Set.of("n2", "n3"))
+                        .losses())
+                .noneMatch(loss -> loss.contains("survive"));
+
+        model.nodes.get(1).shards = -1;
+        assertThat(GroupRecovery.plan(model.snapshot(), model.id, Set.of("n2", "n3"))
+                        .losses())
+                .anyMatch(loss ->
+                        loss.contains("reads need 2 shards and 1 survive") && loss.contains("still rebuilding"));
+    }
+
     private static final class Node {
         final String name;
         int incarnation;
@@ -153,6 +170,7 @@ class StripedGroupTest {
         final Set<String> draining = new HashSet<>();
         Redundancy redundancy = Redundancy.getDefaultInstance();
         String leader = "n0.0";
+        boolean isLeaderless;
 
         Model(ErasureCode code, int count, int seed) {
             this.code = code;
@@ -293,7 +311,7 @@ class StripedGroupTest {
             List<String> voters =
                     nodes.stream().filter(this::votes).map(Node::id).toList();
             leader = voters.contains(leader) ? leader : voters.get(0);
-            assertThat(voters.size()).isGreaterThan(members.size() / 2);
+            assertThat(voters.size() > members.size() / 2).isEqualTo(!isLeaderless);
             Map<String, Duration> silent = new HashMap<>();
             nodes.stream()
                     .filter(node -> !node.isUp && node.isSilent)
@@ -330,7 +348,7 @@ class StripedGroupTest {
             if (slotOf(node) >= 0) {
                 replica.setSlot(slotOf(node));
             }
-            return replica.setRole(node.id().equals(leader) ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
+            return replica.setRole(node.id().equals(leader) && !isLeaderless ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
                     .setLeaderNodeId(leader)
                     .setState(lacks ? ReplicaState.REPLICA_STATE_CATCHING_UP : ReplicaState.REPLICA_STATE_READY)
                     .setMissingExtents(lacks ? 1 : 0)
