@@ -277,7 +277,7 @@ public record StorageClusterStatus(
             Long storedBytes,
 
             @JsonPropertyDescription(
-                    "Description of the change that the operator is making to the group. Absent if there is none.")
+                    "Description of the change that the operator is making to the group, or of what it waits for. Absent if there is none.")
             String change,
 
             @JsonPropertyDescription("Replicas of the group.")

@@ -188,6 +188,11 @@ public final class StoreLimits {
 
     private StoreLimits() {}
 
+    /** Returns the default of storage.reserve-bytes: 1 GiB, at most an eighth of the disk. */
+    public static long defaultReserveBytes(long capacityBytes) {
+        return Math.min(1L << 30, capacityBytes / 8);
+    }
+
     /** Whether the extent whose id has this low half is inline. */
     public static boolean isInlineId(long low) {
         return Long.compareUnsigned(low, INLINE_IDS) < 0;

@@ -11,6 +11,7 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.cluster.ReplicaHealth;
+import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
@@ -52,13 +53,14 @@ import java.util.function.Predicate;
  *       is a draining member of a group whose members are all healthy: it takes part until its successor has joined.
  *   <li>In a striped group, whose slots {@link SlotPlanner} assigns, that majority need only follow the log. But a member that answers
  *       and has its data leaves only when no shard is missing without it, and no shards are deleted while any is missing.
+ *   <li>In a group of copies, the replica of a former member is deleted only while a member has all extents.
+ *   <li>A node gets a replica only if it fits, see {@link ReplicaRoom}.
  *   <li>Only groups with a leader are planned for; nothing can be changed in the others.
  * </ul>
+ *
+ * <p>{@link MembershipWaits} explains the groups that get no step.
  */
 public final class MembershipPlanner {
-    /** A node must have this many times the space that the group's data takes. */
-    private static final int FREE_SPACE_FACTOR = 2;
-
     private final MembershipPolicy policy;
     private final ClusterSnapshot cluster;
     private final Map<String, NodeReport> byName = new HashMap<>();
@@ -74,8 +76,25 @@ public final class MembershipPlanner {
 
     public List<MembershipStep> plan() {
         List<MembershipStep> steps = new ArrayList<>();
-        cluster.ledGroups().forEach(group -> next(group).ifPresent(steps::add));
+        ReplicaRoom room = new ReplicaRoom(cluster);
+        for (GroupSnapshot group : cluster.ledGroups()) {
+            Optional<MembershipStep> step = next(group, room);
+            step.ifPresent(steps::add);
+            step.flatMap(this::receivingNode).ifPresent(node -> room.take(group, node));
+        }
         return steps;
+    }
+
+    /** Returns the node to which a step gives a replica. */
+    private Optional<NodeReport> receivingNode(MembershipStep step) {
+        if (step instanceof Prepare prepare) {
+            return cluster.nodes().stream()
+                    .filter(node -> node.address().equals(prepare.nodeAddress()))
+                    .findFirst();
+        }
+        return step instanceof Reconfigure change
+                ? change.joining().stream().findFirst().flatMap(cluster::node)
+                : Optional.empty();
     }
 
     /** Plans that groups of copies store their number of members, once they have all of them. These steps are not urgent. */
@@ -99,7 +118,7 @@ public final class MembershipPlanner {
         return steps;
     }
 
-    private Optional<MembershipStep> next(GroupSnapshot group) {
+    private Optional<MembershipStep> next(GroupSnapshot group, ReplicaRoom room) {
         Optional<MembershipStep> surplus = slotsOf(group)
                 .map(slots -> slots.next(leavesFirst(group)).or(() -> removeSurplus(group, slots)))
                 .orElseGet(() -> removeSurplus(group));
@@ -109,7 +128,7 @@ public final class MembershipPlanner {
         // A member that cannot be replaced now must not keep another one from being replaced.
         Optional<MembershipStep> blocked = Optional.empty();
         for (Member member : group.members()) {
-            Optional<MembershipStep> step = replaceIfNeeded(group, member);
+            Optional<MembershipStep> step = replaceIfNeeded(group, member, room);
             if (isPossible(step)) {
                 return step;
             }
@@ -117,10 +136,10 @@ public final class MembershipPlanner {
         }
         // Leftover replicas wait until the group has all its members, unless that is blocked.
         Optional<MembershipStep> missing =
-                addIfShort(group).or(() -> slotsOf(group).flatMap(SlotPlanner::waitForOwners));
+                addIfShort(group, room).or(() -> slotsOf(group).flatMap(SlotPlanner::waitForOwners));
         Optional<MembershipStep> rest = isPossible(missing)
                 ? missing
-                : removeLeftover(group).or(() -> missing).or(() -> moveLeaderIfUnfit(group));
+                : removeLeftover(group).or(() -> moveLeaderIfUnfit(group)).or(() -> missing);
         return isPossible(rest) ? rest : blocked.or(() -> rest);
     }
 
@@ -159,7 +178,7 @@ public final class MembershipPlanner {
         return step.isPresent() && !(step.get() instanceof Blocked);
     }
 
-    private Optional<MembershipStep> replaceIfNeeded(GroupSnapshot group, Member member) {
+    private Optional<MembershipStep> replaceIfNeeded(GroupSnapshot group, Member member, ReplicaRoom room) {
         String nodeId = member.getNodeId();
         String name = Members.nameOf(nodeId);
         Optional<String> successor = Optional.ofNullable(byName.get(name))
@@ -190,21 +209,25 @@ public final class MembershipPlanner {
                 group,
                 member,
                 draining,
-                "node " + name + (silent ? " has been silent for too long" : " is being drained"));
+                "node " + name + (silent ? " has been silent for too long" : " is being drained"),
+                room);
     }
 
     /** Empty if the member is the leader, is draining, and every other member drains or is not healthy either. */
-    private Optional<MembershipStep> replace(GroupSnapshot group, Member old, boolean draining, String why) {
+    private Optional<MembershipStep> replace(
+            GroupSnapshot group, Member old, boolean draining, String why, ReplicaRoom room) {
         if (group.members().size() == 1) {
             // An upload that began before the move would have its only copy on the old node.
             return Optional.of(new Blocked(
                     group.id(),
                     why + ", but the only replica of a group cannot move: set spec.replicas of its volumes to 3"));
         }
-        Optional<NodeReport> target = nodeForReplica(group);
+        Optional<NodeReport> target = nodeForReplica(group, room);
         if (target.isEmpty()) {
-            return Optional.of(new Blocked(
-                    group.id(), why + ", and no other node can take its replica: add a node, or uncordon one"));
+            return lackOfRoom(group, why)
+                    .or(() -> Optional.of(new Blocked(
+                            group.id(),
+                            why + ", and no other node can take its replica: add a node, or uncordon one")));
         }
         boolean safe = isSafeWithout(group, old.getNodeId()) || draining && group.areAll(ReplicaHealth.HEALTHY);
         if (!safe) {
@@ -298,7 +321,7 @@ public final class MembershipPlanner {
      * Adds a member to a group that has too few: a node that already has an empty replica, or else the best one. A striped group that
      * lacks too many shards takes the owner of a slot back even if it has all members.
      */
-    private Optional<MembershipStep> addIfShort(GroupSnapshot group) {
+    private Optional<MembershipStep> addIfShort(GroupSnapshot group, ReplicaRoom room) {
         int replicas = policy.replicas().applyAsInt(group.id());
         Optional<NodeReport> owner = slotsOf(group).flatMap(SlotPlanner::returningOwner);
         boolean isShort = group.members().size() < replicas;
@@ -309,11 +332,14 @@ public final class MembershipPlanner {
                 ? "it has " + group.members().size() + " of " + replicas + " members"
                 : "it needs the shards of " + idOf(owner.orElseThrow());
         Optional<NodeInfo> prepared = owner.map(List::of).orElse(cluster.nodes()).stream()
+                .filter(node -> owner.isPresent() || node.reachable() && room.fits(group, node))
                 .flatMap(node -> node.info().stream())
                 .filter(node -> isWaiting(group, node.getId()) && (owner.isPresent() || !isDraining(node.getId())))
                 .findFirst();
         if (prepared.isEmpty()) {
-            return owner.or(() -> nodeForReplica(group)).map(node -> prepare(group, node, why));
+            return owner.or(() -> nodeForReplica(group, room))
+                    .map(node -> prepare(group, node, why))
+                    .or(() -> lackOfRoom(group, why));
         }
         // Members of a striped group heal side by side, so that it lacks shards for the shortest time.
         if (owner.isEmpty()
@@ -327,6 +353,17 @@ public final class MembershipPlanner {
     }
 
     private MembershipStep prepare(GroupSnapshot group, NodeReport node, String why) {
+        if (group.code().isEmpty()
+                && mayNeedLeftovers(group)
+                && group.replica(idOf(node))
+                        .filter(MembershipPlanner::isLeftover)
+                        .isPresent()) {
+            return new Blocked(
+                    group.id(),
+                    why + "; " + idOf(node)
+                            + " keeps its former replica while no member has all data: wait, or delete the"
+                            + " files that `moorage fsck` names");
+        }
         return mustBeRemovedFirst(group, node)
                 ? clear(group, node, idOf(node) + " is to join the group, and has a leftover replica of it")
                 : new Prepare(group.id(), node.address(), group.predecessors(), why);
@@ -348,8 +385,15 @@ public final class MembershipPlanner {
                 .isPresent();
     }
 
+    /** Whether the replica of a former member may have the last good copy of an extent, or a shard that is needed. */
+    private static boolean mayNeedLeftovers(GroupSnapshot group) {
+        return group.shards()
+                .map(shards -> shards.problem().isPresent())
+                .orElseGet(() -> group.count(ReplicaHealth.HEALTHY) == 0);
+    }
+
     private Optional<MembershipStep> removeLeftover(GroupSnapshot group) {
-        if (group.shards().flatMap(GroupShards::problem).isPresent()) {
+        if (mayNeedLeftovers(group)) {
             return Optional.empty();
         }
         return group.replicas().entrySet().stream()
@@ -366,7 +410,7 @@ public final class MembershipPlanner {
      * Whether the replica of a node that is no member is left over from a former membership. A replica that waits to be
      * added knows no members yet. A stopped one does not report its members, but was one.
      */
-    private static boolean isLeftover(ReplicaInfo replica) {
+    static boolean isLeftover(ReplicaInfo replica) {
         return replica.getMembersCount() > 0
                 || replica.getState() == ReplicaState.REPLICA_STATE_LOCKED
                 || replica.getState() == ReplicaState.REPLICA_STATE_FAILED
@@ -408,24 +452,42 @@ public final class MembershipPlanner {
      * Chooses the node for a new replica: one without a leftover replica, then one in a zone with the fewest members,
      * then one that is prepared already, then the one with the fewest replicas.
      */
-    private Optional<NodeReport> nodeForReplica(GroupSnapshot group) {
-        long storedBytes = group.description().getStoredBytes();
-        return cluster.nodes().stream()
-                .filter(NodeReport::reachable)
-                .filter(node -> {
-                    NodeInfo info = node.info().orElseThrow();
-                    boolean member = group.memberIds().stream()
-                            .anyMatch(id -> Members.nameOf(id).equals(info.getName()));
-                    return !member
-                            && policy.takesReplicas(info.getName())
-                            && info.getFreeBytes() > FREE_SPACE_FACTOR * storedBytes;
-                })
+    private Optional<NodeReport> nodeForReplica(GroupSnapshot group, ReplicaRoom room) {
+        return candidates(group).stream()
+                .filter(node -> room.fits(group, node))
                 .min(Comparator.<NodeReport, Boolean>comparing(node -> mustBeRemovedFirst(group, node))
                         .thenComparingLong(node -> membersInZoneOf(node, group))
                         // The empty replica that the previous step prepared would otherwise count as load of its node.
                         .thenComparing(node -> !isWaiting(group, idOf(node)))
                         .thenComparingInt(node -> node.replicas().size())
                         .thenComparing(NodeReport::address));
+    }
+
+    /** Returns the nodes that could get a replica of the group, if it fits. */
+    private List<NodeReport> candidates(GroupSnapshot group) {
+        List<String> members = group.memberIds().stream().map(Members::nameOf).toList();
+        return cluster.nodes().stream()
+                .filter(node -> node.info()
+                        .map(NodeInfo::getName)
+                        .filter(name -> !members.contains(name) && policy.takesReplicas(name))
+                        .isPresent())
+                .toList();
+    }
+
+    /** Explains that the replica fits on none of the candidates; empty if there are none. */
+    private Optional<MembershipStep> lackOfRoom(GroupSnapshot group, String why) {
+        List<String> names = candidates(group).stream()
+                .map(node -> Members.nameOf(idOf(node)))
+                .toList();
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Blocked(
+                        group.id(),
+                        why + ", and a replica of "
+                                + ByteSize.format(group.description().getStoredBytes())
+                                + " does not fit on " + String.join(", ", names)
+                                + " beside storage.reserve-bytes and the data that other groups are copying:"
+                                + " enlarge a disk, add a node, or delete data"));
     }
 
     private long membersInZoneOf(NodeReport node, GroupSnapshot group) {

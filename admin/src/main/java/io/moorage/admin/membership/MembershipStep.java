@@ -61,7 +61,7 @@ public sealed interface MembershipStep {
             return !joining().isEmpty();
         }
 
-        private List<String> joining() {
+        List<String> joining() {
             return Members.ids(members).stream()
                     .filter(id -> !expected.contains(id))
                     .toList();

@@ -45,12 +45,14 @@ public final class RebalancePlanner {
 
     private final MembershipPolicy policy;
     private final ClusterSnapshot cluster;
+    private final ReplicaRoom room;
     private final Map<String, Integer> replicasOn = new HashMap<>();
     private final Map<String, Integer> preferredOn = new HashMap<>();
 
     public RebalancePlanner(MembershipPolicy policy, ClusterSnapshot cluster) {
         this.policy = policy;
         this.cluster = cluster;
+        this.room = new ReplicaRoom(cluster);
         cluster.ledGroups().forEach(group -> {
             group.memberIds().forEach(id -> replicasOn.merge(id, 1, Integer::sum));
             preferredLeader(group).ifPresent(id -> preferredOn.merge(id, 1, Integer::sum));
@@ -76,9 +78,18 @@ public final class RebalancePlanner {
             }
         }
         if (moving < maxMoves) {
-            startMove().ifPresent(steps::add);
+            startMove(true).ifPresent(steps::add);
         }
         return steps;
+    }
+
+    /** Explains a move that {@link #moveReplicas} would begin if the disks had more room. Ask it when that has returned nothing. */
+    public Optional<MembershipStep.Blocked> moveWithoutRoom() {
+        return startMove(true).isPresent()
+                ? Optional.empty()
+                : startMove(false)
+                        .map(move -> new MembershipStep.Blocked(
+                                move.group(), move.reason() + ", whose disk has too little room for a replica"));
     }
 
     /**
@@ -168,7 +179,7 @@ public final class RebalancePlanner {
                 .orElseThrow();
     }
 
-    private Optional<MembershipStep> startMove() {
+    private Optional<MembershipStep> startMove(boolean needsRoom) {
         List<String> takers = cluster.answering().values().stream()
                 .map(node -> node.info().orElseThrow())
                 .filter(node -> policy.takesReplicas(node.getName()))
@@ -183,7 +194,7 @@ public final class RebalancePlanner {
                 if (replicasOn(from) - replicasOn(to) < MIN_DIFFERENCE) {
                     break;
                 }
-                Optional<GroupSnapshot> group = groupToMove(from, to);
+                Optional<GroupSnapshot> group = groupToMove(from, to, needsRoom);
                 if (group.isPresent()) {
                     return Optional.of(new Prepare(
                             group.get().id(),
@@ -196,21 +207,28 @@ public final class RebalancePlanner {
     }
 
     /** Chooses the smallest group, because it is copied fastest; but the largest one if that helps to even out the disks. */
-    private Optional<GroupSnapshot> groupToMove(String from, String to) {
+    private Optional<GroupSnapshot> groupToMove(String from, String to, boolean needsRoom) {
         boolean evensOut = cluster.node(to).orElseThrow().freePercent()
                         - cluster.node(from).orElseThrow().freePercent()
                 > MIN_SPACE_DIFFERENCE;
         Comparator<GroupSnapshot> bySize =
                 Comparator.comparingLong(group -> group.description().getStoredBytes());
-        long freeBytes = cluster.node(to).orElseThrow().info().orElseThrow().getFreeBytes();
         return cluster.ledGroups().stream()
                 .filter(group -> isSettled(group) && group.members().size() > 1)
                 .filter(group ->
                         group.memberIds().contains(from) && group.replica(to).isEmpty())
-                .filter(group -> freeBytes > 2 * group.description().getStoredBytes())
+                .filter(group -> !needsRoom || hasRoom(group, from, to))
                 .filter(group -> !crowdsZone(group, from, to))
                 .min((evensOut ? bySize.reversed() : bySize)
                         .thenComparing(group -> group.id().toString()));
+    }
+
+    /** A move is optional. So the replica must fit, and leave room for as much again, or as much room as its present node has. */
+    private boolean hasRoom(GroupSnapshot group, String from, String to) {
+        long bytes = group.description().getStoredBytes();
+        long leftBytes = room.bytesOn(cluster.node(to).orElseThrow()) - bytes;
+        return leftBytes >= 0
+                && leftBytes >= Math.min(bytes, room.bytesOn(cluster.node(from).orElseThrow()));
     }
 
     /** Whether the replica would share its new zone with more members than its present one. */

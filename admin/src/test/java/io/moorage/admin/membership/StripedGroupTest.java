@@ -246,7 +246,14 @@ class StripedGroupTest {
                     node.shards = slotOf(node);
                 }
             }
-            plan().forEach(step -> {
+            List<MembershipStep> steps = plan();
+            boolean isSettled = readableSlots() == code.width()
+                    && members.size() == code.width()
+                    && members.stream().map(Members::nameOf).noneMatch(draining::contains);
+            if (steps.isEmpty() && !isSettled) {
+                assertThat(waitReason()).isPresent();
+            }
+            steps.forEach(step -> {
                 long before = readableSlots();
                 execute(step);
                 assertThat(readableSlots()).as("%s", step).isGreaterThanOrEqualTo(before);
@@ -258,13 +265,21 @@ class StripedGroupTest {
                 step();
             }
             assertThat(plan()).isEmpty();
+            assertThat(waitReason()).isEmpty();
+        }
+
+        MembershipPolicy policy() {
+            return new MembershipPolicy(group -> code.width(), Duration.ofMinutes(10), Set.of(), draining);
         }
 
         List<MembershipStep> plan() {
-            return new MembershipPlanner(
-                            new MembershipPolicy(group -> code.width(), Duration.ofMinutes(10), Set.of(), draining),
-                            snapshot())
-                    .plan();
+            return new MembershipPlanner(policy(), snapshot()).plan();
+        }
+
+        Optional<String> waitReason() {
+            ClusterSnapshot cluster = snapshot();
+            return new MembershipWaits(policy(), cluster)
+                    .reason(cluster.group(id).orElseThrow());
         }
 
         void execute(MembershipStep step) {
@@ -353,6 +368,8 @@ class StripedGroupTest {
                     .setState(lacks ? ReplicaState.REPLICA_STATE_CATCHING_UP : ReplicaState.REPLICA_STATE_READY)
                     .setMissingExtents(lacks ? 1 : 0)
                     .setExtentOwners(1)
+                    // Four fifths of a disk.
+                    .setStoredBytes((4L << 30) / 5)
                     .setStoreFormat(StoreLimits.REDUNDANCY_FORMAT)
                     .setRedundancy(redundancy)
                     .build();

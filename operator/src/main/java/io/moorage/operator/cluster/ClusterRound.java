@@ -70,6 +70,9 @@ final class ClusterRound {
     /** What Kubernetes has to finish before the next step. */
     final List<String> pendingObjects = new ArrayList<>();
 
+    /** Why groups that have to change do not, one clause each. */
+    Map<GroupId, String> groupWaits = Map.of();
+
     Optional<RollingUpdate> update = Optional.empty();
     UpdateTurn turn;
 

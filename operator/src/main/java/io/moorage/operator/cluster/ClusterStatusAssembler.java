@@ -110,7 +110,12 @@ final class ClusterStatusAssembler {
                         .orElseGet(() -> api(cluster, api, round.apiPods, services)))
                 .tls(round.tls)
                 .nodes(nodes)
-                .groups(assembler.groups(round.plan, groupTasks))
+                .groups(assembler.groups(
+                        round.plan,
+                        group -> groupTasks
+                                .running(group)
+                                .or(() -> Optional.ofNullable(round.groupWaits.get(group))
+                                        .map(why -> "waiting: " + why))))
                 .update(round.update.flatMap(RollingUpdate::status).orElse(null))
                 .release(round.turn.release())
                 .updatingTo(round.turn.updatingTo())
@@ -283,7 +288,7 @@ final class ClusterStatusAssembler {
         };
     }
 
-    List<GroupStatus> groups(GroupPlan plan, GroupTasks groupTasks) {
+    List<GroupStatus> groups(GroupPlan plan, Function<GroupId, Optional<String>> changes) {
         Map<String, GroupStatus> statuses = new TreeMap<>();
         if (cluster.getStatus() != null) {
             // A group that no node reports at the moment still exists. Its entry stays, without the members' states.
@@ -294,7 +299,7 @@ final class ClusterStatusAssembler {
         }
         snapshot.groups().stream()
                 .filter(group -> !group.members().isEmpty())
-                .forEach(group -> statuses.put(group.id().toString(), group(group, plan, groupTasks)));
+                .forEach(group -> statuses.put(group.id().toString(), group(group, plan, changes.apply(group.id()))));
         return List.copyOf(statuses.values());
     }
 
@@ -309,7 +314,7 @@ final class ClusterStatusAssembler {
                 .build();
     }
 
-    private GroupStatus group(GroupSnapshot group, GroupPlan plan, GroupTasks groupTasks) {
+    private GroupStatus group(GroupSnapshot group, GroupPlan plan, Optional<String> change) {
         ReplicaInfo description = group.description();
         List<GroupMember> members = GroupMembers.of(group).stream()
                 .map(member -> member.role().equals("Leader")
@@ -326,7 +331,7 @@ final class ClusterStatusAssembler {
                 group.code().map(ErasureCode::toString).orElse(null),
                 (int) description.getVolumes(),
                 rounded(description.getStoredBytes()),
-                groupTasks.running(group.id()).orElse(null),
+                change.orElse(null),
                 members,
                 formerIds(group));
     }

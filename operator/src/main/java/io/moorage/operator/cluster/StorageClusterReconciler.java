@@ -305,6 +305,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 () -> endedGroupTasks.propagateEvent(id));
         round.busy |= changes.busy();
         round.areGroupsSettled = !changes.busy();
+        round.groupWaits = changes.waits();
 
         changes.blocked().forEach(blocked -> round.report(events, "GroupsBlocked", blocked));
         workloads.rollOut(round, context.getClient());

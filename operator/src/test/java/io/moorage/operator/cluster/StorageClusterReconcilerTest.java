@@ -648,6 +648,14 @@ class StorageClusterReconcilerTest {
         awaitMaxUnavailable(1);
         nodes.stop(1);
         awaitMaxUnavailable(0);
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(kubernetes
+                                .get(StorageCluster.class, "main")
+                                .getStatus()
+                                .groups())
+                        .anySatisfy(group -> assertThat(group.change())
+                                .startsWith("waiting: ")
+                                .contains("is replaced when")));
         nodes.start(1);
         awaitMaxUnavailable(1);
     }

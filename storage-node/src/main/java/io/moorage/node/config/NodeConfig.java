@@ -2,6 +2,7 @@ package io.moorage.node.config;
 
 import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.InProcess;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.ConfigSource;
 import java.net.InetAddress;
@@ -43,7 +44,7 @@ public record NodeConfig(
     public record Storage(Path directory, long reserveBytes, int maxFormat) {
         /** The reserve of a disk: by default 1 GiB, or an eighth of the disk if that is less. */
         public long reserveBytesOf(long capacityBytes) {
-            return reserveBytes > 0 ? reserveBytes : Math.min(1024 * MIB, capacityBytes / 8);
+            return reserveBytes > 0 ? reserveBytes : StoreLimits.defaultReserveBytes(capacityBytes);
         }
     }
 

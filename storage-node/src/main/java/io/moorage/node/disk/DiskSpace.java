@@ -68,7 +68,7 @@ public final class DiskSpace {
         }
     }
 
-    private long reserveBytes() {
+    public long reserveBytes() {
         return limits.reserveBytesOf(capacity.get());
     }
 

@@ -118,6 +118,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
                 .setRaftAddress(network.host() + ":" + network.raftPort())
                 .setCapacityBytes(space.capacityBytes())
                 .setFreeBytes(space.freeBytes())
+                .setReserveBytes(space.reserveBytes())
                 .setDiskId(space.diskId(network.host()))
                 .setStartedAtMs(startedAtMs)
                 .setZone(config.node().zone())

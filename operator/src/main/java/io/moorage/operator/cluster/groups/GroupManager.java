@@ -4,6 +4,7 @@ import io.moorage.admin.audit.DoubtfulExtents;
 import io.moorage.admin.membership.MembershipPlanner;
 import io.moorage.admin.membership.MembershipPolicy;
 import io.moorage.admin.membership.MembershipStep;
+import io.moorage.admin.membership.MembershipWaits;
 import io.moorage.admin.membership.RebalancePlanner;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
@@ -23,6 +24,7 @@ import io.moorage.protocol.v1.SetClosed;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,8 +58,9 @@ public final class GroupManager {
     /**
      * @param busy whether something is being changed, or will be soon
      * @param blocked changes that are needed but unsafe or impossible now, one sentence each
+     * @param waits for each group that is not as it should be and gets no step, a clause that says why
      */
-    public record GroupChanges(boolean busy, List<String> blocked) {}
+    public record GroupChanges(boolean busy, List<String> blocked, Map<GroupId, String> waits) {}
 
     /**
      * Starts what is to be done next, in the background. Returns at once.
@@ -100,10 +103,16 @@ public final class GroupManager {
                 start(cluster, client, step, onTaskEnd);
             }
         }
+        Map<GroupId, String> waits = waits(plan, policy, snapshot, healing);
         if (!busy && creation.waiting().isEmpty() && healing.isEmpty() && snapshot.isComplete()) {
             List<MembershipStep> moves = balance(cluster, policy, snapshot);
             moves.forEach(step -> start(cluster, client, step, onTaskEnd));
             busy = !moves.isEmpty();
+            if (!busy) {
+                new RebalancePlanner(policy, snapshot)
+                        .moveWithoutRoom()
+                        .ifPresent(move -> waits.putIfAbsent(move.group(), move.reason()));
+            }
         }
         boolean running = snapshot.groups().stream()
                 .anyMatch(group -> tasks.running(group.id()).isPresent());
@@ -113,7 +122,27 @@ public final class GroupManager {
                     .forEach(step ->
                             tasks.start(step.group(), step.what(), () -> step.execute(client.admin()), onTaskEnd));
         }
-        return new GroupChanges(busy || running, blocked);
+        return new GroupChanges(busy || running, blocked, waits);
+    }
+
+    private static Map<GroupId, String> waits(
+            GroupPlan plan, MembershipPolicy policy, ClusterSnapshot snapshot, List<MembershipStep> healing) {
+        Map<GroupId, String> waits = new HashMap<>();
+        MembershipWaits membership = new MembershipWaits(policy, snapshot);
+        for (GroupSnapshot group : snapshot.groups()) {
+            membership
+                    .reason(group)
+                    .or(() -> GroupRemoval.obstacle(plan, snapshot, group))
+                    .ifPresent(why -> waits.put(group.id(), why));
+        }
+        for (MembershipStep step : healing) {
+            if (step instanceof MembershipStep.Blocked) {
+                waits.put(step.group(), step.reason());
+            } else {
+                waits.remove(step.group());
+            }
+        }
+        return waits;
     }
 
     /** Runs beside the changes of a group, so that a home group that does not answer delays none of them. */

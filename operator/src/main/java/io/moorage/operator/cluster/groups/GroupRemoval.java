@@ -39,19 +39,29 @@ final class GroupRemoval {
     /** At most one step for each group. */
     static List<MembershipStep> plan(GroupPlan plan, ClusterSnapshot snapshot) {
         List<MembershipStep> steps = new ArrayList<>();
-        if (snapshot.isComplete()) {
-            for (GroupSnapshot group : snapshot.ledGroups()) {
-                ReplicaInfo leader = group.leader().orElseThrow();
-                boolean isUsed = isHome(group)
-                        || leader.getExtentOwners() > 0
-                        || leader.getHasReleases()
-                        || leader.getHasColdReleases();
-                if (plan.isObsolete(group.id()) && group.isClosed() && !isUsed) {
-                    next(group, snapshot).ifPresent(steps::add);
-                }
+        for (GroupSnapshot group : snapshot.ledGroups()) {
+            if (plan.isObsolete(group.id())
+                    && group.isClosed()
+                    && obstacle(plan, snapshot, group).isEmpty()) {
+                next(group, snapshot).ifPresent(steps::add);
             }
         }
         return steps;
+    }
+
+    /** Explains in a clause why an obsolete group that has a leader is not removed now; empty for other groups. */
+    static Optional<String> obstacle(GroupPlan plan, ClusterSnapshot snapshot, GroupSnapshot group) {
+        if (!plan.isObsolete(group.id()) || group.leader().isEmpty()) {
+            return Optional.empty();
+        }
+        ReplicaInfo leader = group.leader().get();
+        if (isHome(group) || leader.getExtentOwners() > 0) {
+            return Optional.of("it is removed when its data has moved or been deleted");
+        }
+        if (leader.getHasReleases() || leader.getHasColdReleases()) {
+            return Optional.of("it is removed when the mover has freed its data in other places");
+        }
+        return snapshot.isComplete() ? Optional.empty() : Optional.of("it is removed when all storage nodes answer");
     }
 
     private static Optional<MembershipStep> next(GroupSnapshot group, ClusterSnapshot snapshot) {

@@ -80,6 +80,9 @@ class GroupRemovalTest {
         SnapshotBuilder storing =
                 SnapshotBuilder.nodes(3).group(7, 1, 0).closed().extentOwners(1);
         assertThat(steps(plan(0), storing)).isEmpty();
+        assertThat(GroupRemoval.obstacle(
+                        plan(0), storing.build(), storing.build().group(GROUP).orElseThrow()))
+                .hasValueSatisfying(why -> assertThat(why).contains("when its data has moved"));
         assertThat(plan(0).replicas(
                                 GROUP,
                                 storing.build().group(GROUP).orElseThrow().description()))
