@@ -33,6 +33,7 @@ import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ExtentOwner;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.ExtentSource;
 import io.moorage.protocol.v1.HoldExtents;
@@ -181,6 +182,25 @@ class DataGroupsTest {
         });
         resolveDoubtsUntil(data, replica -> replica.getState() == ReplicaState.REPLICA_STATE_READY);
 
+        // The volume of another upload was deleted, and no node has its home group.
+        ExtentOwner gone = hold.getOwner().toBuilder()
+                .setId(hold.getOwner().getId() ^ 1)
+                .setHomeGroupId(GroupId.random().toBytes())
+                .build();
+        cluster.client()
+                .submit(
+                        data,
+                        Command.newBuilder()
+                                .setHoldExtents(hold.toBuilder().setOwner(gone))
+                                .build(),
+                        CallOptions.DEFAULT);
+        await().atMost(TIMEOUT)
+                .until(() -> cluster.replica(1, data).orElseThrow().getReason().contains("whether"));
+        DoubtfulExtents ifLost = new DoubtfulExtents(cluster.client(), snapshot(), group -> true);
+        assertThatThrownBy(() -> ifLost.groups().forEach(ifLost::resolve)).isInstanceOf(MoorageException.class);
+        assertThat(cluster.replica(1, data).orElseThrow().getMissingExtents()).isEqualTo(1);
+        resolveDoubtsUntil(data, replica -> replica.getState() == ReplicaState.REPLICA_STATE_READY);
+
         // An entry refers to such an extent, and no replica has it.
         put(cluster.client().store(TestControlPlane.reference(home)), "lost", new byte[MIB], CallOptions.DEFAULT);
         StoredExtent stored = cluster.client()
@@ -211,7 +231,7 @@ class DataGroupsTest {
     /** Asks the home groups, as the operator does, until the replica on the second node meets a condition. */
     private void resolveDoubtsUntil(GroupId data, Predicate<ReplicaInfo> condition) {
         await().atMost(TIMEOUT).ignoreException(MoorageException.class).until(() -> {
-            DoubtfulExtents doubts = new DoubtfulExtents(cluster.client(), snapshot(), home -> true);
+            DoubtfulExtents doubts = new DoubtfulExtents(cluster.client(), snapshot(), home -> false);
             doubts.groups().forEach(doubts::resolve);
             return cluster.replica(1, data).filter(condition).isPresent();
         });
