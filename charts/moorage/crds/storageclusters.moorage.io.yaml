@@ -2681,7 +2681,7 @@ spec:
                 - message: "leave out node.*, network.*, tls.* and storage.directory: the operator sets them"
                   rule: "self.all(key, !key.startsWith('node.') && !key.startsWith('network.') && !key.startsWith('tls.') && key != 'storage.directory')"
               groups:
-                description: "Number of Raft groups for each replication factor. If omitted, there are as many groups as nodes, at most 12, with 3 replicas each, or with 1 replica if there are fewer than 3 nodes. At most 4 items. A group cannot have more replicas than the cluster has nodes: raise spec.nodes or lower replicas."
+                description: "Number of Raft groups for each replication factor. If omitted, there are as many groups as nodes, with 3 replicas each, or with 1 replica if there are fewer than 3 nodes. At most 4 items. A group cannot have more replicas than the cluster has nodes: raise spec.nodes or lower replicas."
                 items:
                   properties:
                     count:

@@ -46,7 +46,7 @@ public record StorageClusterSpec(
         Integer nodes,
 
         @JsonPropertyDescription(
-                "Number of Raft groups for each replication factor. If omitted, there are as many groups as nodes, at most 12, with 3 replicas each, or with 1 replica if there are fewer than 3 nodes.")
+                "Number of Raft groups for each replication factor. If omitted, there are as many groups as nodes, with 3 replicas each, or with 1 replica if there are fewer than 3 nodes.")
         @Size(max = 4)
         List<GroupPool> groups,
 

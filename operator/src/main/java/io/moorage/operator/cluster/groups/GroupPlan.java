@@ -11,6 +11,7 @@ import io.moorage.operator.common.GroupIds;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ReplicaInfo;
+import java.math.RoundingMode;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -32,8 +33,8 @@ import java.util.TreeSet;
  * Immutable.
  */
 public final class GroupPlan {
-    /** More groups would cost every node threads and heartbeats without spreading the load better. */
-    private static final int MAX_DEFAULT_GROUPS = 12;
+    /** Each group costs its members threads and heartbeats. A code gets more only if nodes would have fewer than two of its groups. */
+    private static final int USUAL_STRIPED_GROUPS = 12;
 
     /**
      * A group that the cluster should have.
@@ -81,7 +82,7 @@ public final class GroupPlan {
     }
 
     /**
-     * Each code gets the fewest groups with which all nodes store equally many shards, at most 12. Existing groups stay,
+     * Each code gets the fewest groups with which all nodes store equally many shards, at most 12 or two for each node. Existing groups stay,
      * unless their removal has begun: their last replica may be gone already, and no group is created twice.
      */
     private void addStriped(StorageCluster cluster, Collection<Volume> volumes) {
@@ -105,8 +106,8 @@ public final class GroupPlan {
                     .filter(id -> ErasureCode.of(id).equals(Optional.of(code)))
                     .filter(id -> previousReplicas.get(id) >= code.width())
                     .forEach(groups::add);
-            int count =
-                    nodes < code.width() ? 0 : Math.min(nodes / IntMath.gcd(nodes, code.width()), MAX_DEFAULT_GROUPS);
+            int most = Math.max(USUAL_STRIPED_GROUPS, IntMath.divide(2 * nodes, code.width(), RoundingMode.CEILING));
+            int count = nodes < code.width() ? 0 : Math.min(nodes / IntMath.gcd(nodes, code.width()), most);
             for (int ordinal = 0; groups.size() < count; ordinal++) {
                 GroupId id = ids.current(GroupIds.ofStripe(cluster, code, epoch, ordinal));
                 if (!previousReplicas.containsKey(id)) {
@@ -179,7 +180,7 @@ public final class GroupPlan {
     }
 
     /**
-     * Default without spec.groups: as many groups of three as there are nodes, at most 12; groups of one below three
+     * Default without spec.groups: as many groups of three as there are nodes, so that each node has three replicas; groups of one below three
      * nodes.
      */
     private static List<GroupPool> pools(StorageCluster cluster) {
@@ -189,7 +190,7 @@ public final class GroupPlan {
                     .toList();
         }
         int nodes = cluster.getSpec().nodes();
-        return List.of(new GroupPool(nodes >= 3 ? 3 : 1, Math.min(nodes, MAX_DEFAULT_GROUPS)));
+        return List.of(new GroupPool(nodes >= 3 ? 3 : 1, nodes));
     }
 
     /** The groups, in the order in which they are created. The first one holds the cluster's system volume. */

@@ -18,6 +18,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class GroupCreationTest {
     @Test
@@ -34,6 +36,22 @@ class GroupCreationTest {
                 .filter(member -> member.getPriority() > 0)
                 .collect(Collectors.groupingBy(member -> member.getNodeId(), Collectors.counting()));
         assertThat(preferred).hasSize(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {13, 36, 37, 100})
+    void everyNodeGetsThreeReplicasByDefault(int nodes) {
+        Map<String, Long> replicas =
+                decide(
+                                SnapshotBuilder.cluster(nodes),
+                                SnapshotBuilder.nodes(nodes).build(),
+                                Set.of())
+                        .groups()
+                        .stream()
+                        .flatMap(group -> group.addresses().stream())
+                        .collect(Collectors.groupingBy(address -> address, Collectors.counting()));
+
+        assertThat(replicas.values()).hasSize(nodes).containsOnly(3L);
     }
 
     @Test

@@ -69,7 +69,7 @@ class StripedGroupsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"5, 0", "6, 1", "7, 7", "8, 4", "9, 3", "12, 2", "25, 12"})
+    @CsvSource({"5, 0", "6, 1", "7, 7", "8, 4", "9, 3", "12, 2", "25, 12", "97, 33", "100, 34"})
     void aCodeGetsSoManyGroupsThatAllNodesHaveEquallyManyShards(int nodes, int groups) {
         assertThat(striped(SnapshotBuilder.cluster(nodes), volume("4+2", 1))).hasSize(groups);
     }
