@@ -116,6 +116,11 @@ public final class DoubtfulExtents {
             if (cluster.isComplete() && cluster.group(home).isEmpty() && !shouldExist.test(home)) {
                 return extent -> false;
             }
+            if (!cluster.hasLeader(home)) {
+                throw new MoorageException(
+                        ErrorCode.ERROR_CODE_UNAVAILABLE,
+                        "group " + home + ", the home of volume '" + owner.getVolumeName() + "', has no leader");
+            }
             ListVolumesResponse state = client.calls().listVolumes(home, ListVolumesRequest.newBuilder(), LINEARIZABLE);
             Optional<Volume> volume = state.getVolumesList().stream()
                     .filter(each -> each.getOwnerId() == owner.getId())
