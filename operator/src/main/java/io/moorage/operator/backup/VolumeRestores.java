@@ -77,9 +77,20 @@ public final class VolumeRestores {
         this.movers = movers;
     }
 
-    /** Adds the label to a volume that is created and has to be filled. */
+    /**
+     * Adds the label to a volume that is created and has to be filled. Until then it lacks the rules that would keep it from becoming what the
+     * backup has: that may be more entries than its quota allows, and files without a lock.
+     */
     public static VolumeSpec addLabel(VolumeSpec spec, Volume resource) {
-        return resource.getSpec().restoreFrom() == null ? spec : StoredLabels.set(spec, LABEL, Optional.of(UNDECIDED));
+        return resource.getSpec().restoreFrom() == null
+                ? spec
+                : StoredLabels.set(
+                        spec.toBuilder()
+                                .clearQuotaEntries()
+                                .clearDefaultRetention()
+                                .build(),
+                        LABEL,
+                        Optional.of(UNDECIDED));
     }
 
     /** Whether a volume is not complete. */

@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeMarks;
@@ -442,6 +443,27 @@ final class VolumeLifecycle {
                         StoredLabels.setPolicy(stored, deleted.getSpec().deletionPolicy()), deleted);
     }
 
+    /** A restore that has run into the volume's size continues when that is raised. */
+    private void growForRestore(
+            Volume resource, StorageCluster cluster, GroupVolumes group, io.moorage.protocol.v1.Volume volume) {
+        long present = volume.getSpec().getQuotaBytes();
+        long desired = PromisedSpace.bytes(resource.getSpec().size());
+        if (present > 0
+                && (desired == 0 || desired > present)
+                && sizes.admit(resource, cluster).isEmpty()) {
+            try {
+                group.put(editSpec(
+                        cluster,
+                        group,
+                        volume.getId(),
+                        spec -> spec.toBuilder().setQuotaBytes(desired).build()));
+            } catch (MoorageException e) {
+                // The next round tries again.
+                catalogs.invalidate(cluster);
+            }
+        }
+    }
+
     /** Fills a new volume from a backup. The status names no volume until everything is there, so that API servers do not use it before. */
     private VolumeAssessment restore(
             Volume resource, StorageCluster cluster, VolumeLocation.Existing existing, boolean paused) {
@@ -454,6 +476,7 @@ final class VolumeLifecycle {
                     "StorageCluster " + cluster.getMetadata().getName()
                             + " is paused; the backup will be restored when it is resumed");
         }
+        growForRestore(resource, cluster, group, volume);
         VolumeRestores.RestoreStep step = restores.step(
                 resource,
                 cluster,

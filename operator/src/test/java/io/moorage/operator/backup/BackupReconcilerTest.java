@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
@@ -19,6 +20,10 @@ import io.moorage.crds.Backup;
 import io.moorage.crds.Backup.BackupSource;
 import io.moorage.crds.BackupRepositoryBuilder;
 import io.moorage.crds.BackupSpecBuilder;
+import io.moorage.crds.BucketTypes.DefaultRetention;
+import io.moorage.crds.BucketTypes.LockMode;
+import io.moorage.crds.BucketTypes.ObjectLocking;
+import io.moorage.crds.BucketTypes.Versioning;
 import io.moorage.crds.CommonTypes.BackupRepository;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
@@ -47,6 +52,7 @@ import io.moorage.operator.volume.VolumeCatalogs;
 import io.moorage.operator.volume.VolumeReconciler;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.WriteLease;
 import io.moorage.testkit.DocumentedMetrics;
 import io.moorage.testkit.InProcessCluster;
@@ -135,14 +141,18 @@ class BackupReconcilerTest {
     }
 
     private VolumeStore volume(String name, RestoreSource source) {
+        create(name, VolumeSpecBuilder.builder().restoreFrom(source));
+        return awaitVolume(name);
+    }
+
+    private void create(String name, VolumeSpecBuilder spec) {
         Volume volume = new Volume();
         volume.setMetadata(new ObjectMetaBuilder().withName(name).build());
-        volume.setSpec(VolumeSpecBuilder.builder()
-                .clusterRef(new Reference("c"))
-                .replicas(1)
-                .restoreFrom(source)
-                .build());
+        volume.setSpec(spec.clusterRef(new Reference("c")).replicas(1).build());
         kubernetes.create(volume);
+    }
+
+    private VolumeStore awaitVolume(String name) {
         await().atMost(PATIENCE).untilAsserted(() -> {
             VolumeStatus now = kubernetes.get(Volume.class, name).getStatus();
             assertThat(now).isNotNull();
@@ -177,6 +187,38 @@ class BackupReconcilerTest {
             assertThat(status).isNotNull();
             assertThat(TestKubernetes.show(status.conditions(), Moorage.READY)).isEqualTo(ready);
         });
+    }
+
+    @Test
+    void aRestoredVolumeGetsItsRulesAfterItsEntriesAndCanGrowMeanwhile() throws Exception {
+        VolumeStore photos = volume("photos", null);
+        for (String key : List.of("a", "b")) {
+            TestFiles.put(photos, key, TestFiles.content(key, 600_000), CallOptions.DEFAULT);
+        }
+        backup("first", repository("backup-key"));
+        awaitBackup("first", "True Complete");
+        create(
+                "small",
+                VolumeSpecBuilder.builder()
+                        .restoreFrom(new RestoreSource(repository("backup-key"), "photos", null, null))
+                        .size(new Quantity("1Mi"))
+                        .maxEntries(1L)
+                        .versioning(Versioning.ENABLED)
+                        .objectLock(new ObjectLocking(true, new DefaultRetention(LockMode.COMPLIANCE, 1, null))));
+        await().atMost(PATIENCE).until(() -> kubernetes.events("small").contains("RestoreFailed"));
+        kubernetes
+                .client()
+                .resources(Volume.class)
+                .inNamespace(kubernetes.namespace())
+                .withName("small")
+                .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"size\":\"2Mi\"}}");
+
+        VolumeStore small = awaitVolume("small");
+        assertThat(small.list("", "", "", 10, CallOptions.DEFAULT).getEntriesList())
+                .hasSize(2)
+                .noneMatch(Entry::hasLock);
+        assertThatThrownBy(() -> TestFiles.put(small, "c", new byte[1], CallOptions.DEFAULT))
+                .hasMessageContaining("of at most 1 entries");
     }
 
     @Test
