@@ -188,7 +188,7 @@ class BoundedClientTest {
         try (ScriptedServer proxy = new ScriptedServer()) {
             proxy.answers = request -> request.header("Proxy-Authorization").equals("Basic YW5uOnNlY3JldA==")
                     ? Response.of(200, request.header("Host"))
-                    : Response.of(407, "").with("Proxy-Authenticate", "Basic realm=\"proxy\"");
+                    : Response.of(403, "no credentials in the first request");
             BoundedRequest request = new BoundedRequest(
                     "GET",
                     URI.create("http://store.invalid/a"),

@@ -20,8 +20,10 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.GZIPInputStream;
 import org.apache.hc.client5.http.auth.AuthScope;
+import org.apache.hc.client5.http.auth.UsernamePasswordCredentials;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.client5.http.config.RequestConfig;
+import org.apache.hc.client5.http.impl.auth.BasicScheme;
 import org.apache.hc.client5.http.impl.auth.CredentialsProviderBuilder;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.protocol.HttpClientContext;
@@ -172,6 +174,13 @@ public final class BoundedCall {
                             proxy.user(),
                             proxy.password().toCharArray())
                     .build());
+            if (!proxy.user().isEmpty() && "http".equals(request.uri().getScheme())) {
+                // Without a tunnel, the proxy would refuse each request once, with its body.
+                BasicScheme basic = new BasicScheme();
+                basic.initPreemptive(new UsernamePasswordCredentials(
+                        proxy.user(), proxy.password().toCharArray()));
+                context.resetAuthExchange(new HttpHost(proxy.host(), proxy.port()), basic);
+            }
         });
         message.setConfig(config.build());
         return context;
