@@ -520,7 +520,7 @@ spec:
                 - id
                 x-kubernetes-list-type: map
               maxEntries:
-                description: "Quota for the number of files, objects, keys, directories, kept versions, delete markers and unfinished uploads. Writes above it fail with status 507. If omitted, there is no limit. At least 1."
+                description: "Quota for the number of files, objects, keys, directories, kept versions and delete markers; and apart from them, of unfinished uploads. Writes above it fail with status 507. If omitted, there is no limit. At least 1."
                 minimum: 1
                 type: integer
               mountable:
@@ -1756,7 +1756,7 @@ spec:
                 - id
                 x-kubernetes-list-type: map
               maxEntries:
-                description: "Quota for the number of files, objects, keys, directories, kept versions, delete markers and unfinished uploads. Writes above it fail with status 507. If omitted, there is no limit. At least 1."
+                description: "Quota for the number of files, objects, keys, directories, kept versions and delete markers; and apart from them, of unfinished uploads. Writes above it fail with status 507. If omitted, there is no limit. At least 1."
                 minimum: 1
                 type: integer
               mountable:

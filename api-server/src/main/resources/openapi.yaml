@@ -848,7 +848,7 @@ components:
         encryption: {type: object, description: Absent if the volume is not encrypted, properties: {keySecret: {type: [string, 'null']}, keyGeneration: {type: integer}, ready: {type: boolean}, reason: {type: string}, message: {type: string}}}
         createdAt: {type: [string, 'null'], format: date-time}
         version: {type: string}
-        usage: {type: object, properties: {entries: {type: integer}, bytes: {type: integer}, storedBytes: {type: integer}, coldBytes: {type: integer}, borrowedBytes: {type: integer}, extents: {type: integer}, outdatedExtents: {type: integer}, historyEntries: {type: integer}}}
+        usage: {type: object, properties: {entries: {type: integer}, bytes: {type: integer}, storedBytes: {type: integer}, coldBytes: {type: integer}, borrowedBytes: {type: integer}, extents: {type: integer}, outdatedExtents: {type: integer}, historyEntries: {type: integer}, keptVersions: {type: integer}}}
         status:
           type: object
           properties: {phase: {enum: [Ready, Degraded, Unavailable, Pending, Deleting, Deleted]}, reason: {type: string}, replicas: {type: array, items: {type: object, properties: {node: {type: string}, nodeId: {type: string}, role: {type: string}, lag: {type: integer}, missingExtents: {type: integer}, state: {type: string}}}}}

@@ -37,7 +37,8 @@ final class EncryptingCopy {
                             conditionOfTarget(copy, source, call),
                             source::getDigestsList,
                             () -> source.getAttributesList().stream()
-                                    .filter(item -> !item.getName().equals(StoreLimits.ACL_ATTRIBUTE))
+                                    .filter(item -> copy.getFrom().equals(copy.getTo())
+                                            || !item.getName().equals(StoreLimits.ACL_ATTRIBUTE))
                                     .toList(),
                             ObjectLock.getDefaultInstance())
                     .withPosix(source.getPosix().toBuilder()
@@ -49,13 +50,14 @@ final class EncryptingCopy {
                     new RangeInputStream(reader, 0, source.getSize()),
                     source.getSize(),
                     call.withAsOfVersion(0));
-            return Optional.of(TreeChange.newBuilder()
-                    .setEntries(1)
-                    .setEntry(change.getEntry())
-                    .build());
+            return Optional.of(asCopy(change));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    static TreeChange asCopy(EntryChange put) {
+        return TreeChange.newBuilder().setEntries(1).setEntry(put.getEntry()).build();
     }
 
     /** A copy onto itself must not undo a write that came after the source was read. */

@@ -530,7 +530,9 @@ record GroupVolumeStore(
                 ? Command.newBuilder().setCopy(copy)
                 : Command.newBuilder()
                         .setCopyAsOf(CopyAsOf.newBuilder().setCopy(copy).setVersion(call.asOfVersion()));
-        return submit(command, call).getTree();
+        Result result = submit(command, call);
+        // The first attempt of a repeated request may have been a put, which encrypted the file.
+        return result.hasChange() ? EncryptingCopy.asCopy(result.getChange()) : result.getTree();
     }
 
     private EntryChange change(Command.Builder command, CallOptions call) {

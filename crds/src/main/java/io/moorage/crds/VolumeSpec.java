@@ -74,7 +74,7 @@ public record VolumeSpec(
         Quantity size,
 
         @JsonPropertyDescription(
-                "Quota for the number of files, objects, keys, directories, kept versions, delete markers and unfinished uploads. Writes above it fail with status 507. If omitted, there is no limit.")
+                "Quota for the number of files, objects, keys, directories, kept versions and delete markers; and apart from them, of unfinished uploads. Writes above it fail with status 507. If omitted, there is no limit.")
         @Min(1)
         Long maxEntries,
 

@@ -139,6 +139,7 @@ class RuleDetailsTest {
     @Test
     void anOlderFileGetsEncryptedBytesAndSaysSoOnlyWhenAllAre() throws Exception {
         create("detail-older");
+        s3.deleteBucketOwnershipControls(delete -> delete.bucket(volume));
         assertStatus(admin.put(path("/files/f"), "old".getBytes(UTF_8)), 201);
         encryptByDefault(true);
         assertStatus(admin.send("POST", path("/files/f?op=append"), "er"), 200);
@@ -148,7 +149,9 @@ class RuleDetailsTest {
         assertThat(encryptedExtents("f")).containsExactly(false, true, true);
         assertThat(reportedEncryption("f")).isNull();
 
+        s3.putObjectAcl(acl -> acl.bucket(volume).key("f").acl("public-read"));
         assertStatus(admin.send("POST", path("/files/f?op=copy&to=f&overwrite"), ""), 200);
+        assertThat(s3.getObjectAcl(acl -> acl.bucket(volume).key("f")).grants()).hasSize(2);
         assertThat(encryptedExtents("f")).containsExactly(true);
         assertThat(reportedEncryption("f")).isEqualTo("AES256");
         assertThat(text(admin.send("GET", path("/files/f"), (String) null))).isEqualTo("older!");
@@ -281,9 +284,11 @@ class RuleDetailsTest {
     }
 
     @Test
-    void unfinishedUploadsCountAsEntriesAndTheirPartsDoNot() throws Exception {
+    void unfinishedUploadsAndTheirSmallPartsAreLimitedAlsoInAFullVolume() throws Exception {
         create("detail-uploads");
         assertStatus(send(admin, "PATCH", path(""), "{'quota': {'entries': 2}}"), 200);
+        assertStatus(admin.put(path("/files/a"), new byte[1]), 201);
+        assertStatus(admin.put(path("/files/b"), new byte[1]), 201);
         String id = s3.createMultipartUpload(upload -> upload.bucket(volume).key("a"))
                 .uploadId();
         for (int number : List.of(1, 2, 3)) {
@@ -293,7 +298,58 @@ class RuleDetailsTest {
         s3.createMultipartUpload(upload -> upload.bucket(volume).key("b"));
         assertThatThrownBy(() ->
                         s3.createMultipartUpload(upload -> upload.bucket(volume).key("c")))
-                .hasMessageContaining("unfinished uploads count");
+                .hasMessageContaining("too many unfinished uploads");
+        assertThatThrownBy(() -> IntStream.range(4, 40)
+                        .forEach(number -> s3.uploadPart(
+                                part -> part.bucket(volume)
+                                        .key("a")
+                                        .uploadId(id)
+                                        .partNumber(number),
+                                RequestBody.empty())))
+                .hasMessageContaining("too many small parts");
+    }
+
+    @Test
+    void aFullVolumeAnswersRepeatedDeletesAndTheLogNamesDeletedVersionsAndKeysOfLeases() throws Exception {
+        create("detail-repeat");
+        s3.putBucketVersioning(put -> put.bucket(volume).versioningConfiguration(all -> all.status("Enabled")));
+        assertStatus(send(admin, "PATCH", path(""), "{'quota': {'entries': 2}}"), 200);
+        String lease = json(send(admin, "POST", "/leases/" + volume, "{'ttlMs': 60000}"))
+                .path("lease")
+                .asText();
+        assertStatus(admin.put("/kv/" + volume + "/leased?lease=" + lease, new byte[0]), 201);
+        String version = s3.putObject(put -> put.bucket(volume).key("f"), RequestBody.empty())
+                .versionId();
+        for (int i = 0; i < 3; i++) {
+            s3.deleteObject(delete -> delete.bucket(volume).key("f"));
+        }
+        await().until(() -> json(admin.send("GET", path(""), (String) null))
+                        .at("/usage/keptVersions")
+                        .asInt()
+                == 2);
+        List<String> lines = new CopyOnWriteArrayList<>();
+        try (AutoCloseable listening = AuditLines.collect(lines)) {
+            s3.deleteObject(delete -> delete.bucket(volume).key("f").versionId(version));
+            assertStatus(admin.send("DELETE", "/leases/" + volume + "/" + lease, (String) null), 200);
+            await().untilAsserted(() -> assertThat(String.join("", lines))
+                    .contains(volume + ":f\",\"version\":\"" + version, volume + ":leased"));
+        }
+    }
+
+    @Test
+    void refusedKeysOfDeleteObjectsCostTheVolumeNothing() throws Exception {
+        create("detail-debt");
+        deny("s3:DeleteObject", "/denied/*");
+        assertStatus(send(admin, "PATCH", path(""), "{'rateLimits': {'requestsPerSecond': 10}}"), 200);
+        List<ObjectIdentifier> keys = IntStream.range(0, 200)
+                .mapToObj(i -> ObjectIdentifier.builder()
+                        .key(i == 0 ? "allowed" : "denied/" + i)
+                        .build())
+                .toList();
+        assertThat(s3.deleteObjects(delete -> delete.bucket(volume).delete(all -> all.objects(keys)))
+                        .errors())
+                .hasSize(199);
+        assertStatus(admin.put(path("/files/f"), new byte[1]), 201);
     }
 
     @Test

@@ -373,7 +373,7 @@ enum Way {
             new ReplicationSender(S3Fixture.client(), store(scene.origin).volume())
                     .send(
                             new StandbyTarget(
-                                    new StandbyConnection(S3Fixture.api().toString(), scene.standby, key)::call),
+                                    new StandbyConnection(S3Fixture.api().toString(), scene.standby, key)),
                             new SendPolicy(false, 0));
         }
 

@@ -102,7 +102,8 @@ final class VolumeJson {
                         .sum(),
                 usage.getExtents(),
                 volume.getOutdatedExtents(),
-                usage.getHistoryEntries());
+                usage.getHistoryEntries(),
+                usage.getKeptVersions());
     }
 
     private static VolumeInfo.Status status(ManagedVolume status) {

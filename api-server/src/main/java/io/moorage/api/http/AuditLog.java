@@ -51,9 +51,9 @@ public final class AuditLog {
     private static final int MAX_FAILED_KEYS = 10;
 
     /** A key of a request for many. @param status 0: that of the request */
-    record Key(String volume, String key, int status) {}
+    record Key(String volume, String key, String version, int status) {}
 
-    private record Line(String action, String path, String resource, String rule, int status) {
+    private record Line(String action, String path, String resource, String version, String rule, int status) {
         /** After a failure of the server, the change may have taken effect. */
         boolean hasNoEffect() {
             return status >= 400 && status < 500;
@@ -128,7 +128,7 @@ public final class AuditLog {
             }
         }
         if (failed > MAX_FAILED_KEYS) {
-            write(exchange, own, failed - MAX_FAILED_KEYS);
+            write(exchange, new Line(own.action, own.path, "", "", "", own.status), failed - MAX_FAILED_KEYS);
         }
     }
 
@@ -141,9 +141,12 @@ public final class AuditLog {
         }
         for (Key key : exchange.auditedKeys()) {
             int status = key.status == 0 ? own.status : key.status;
-            // The request remembers its first denial, which says nothing about the keys that were allowed.
-            String rule = exchange.authorizer().lastDecision().allowed() == isRefusal(status) ? "" : own.rule;
-            lines.add(new Line(own.action, own.path, shown(key.volume + ":" + key.key), rule, status));
+            String scope = key.volume + ":" + key.key;
+            // The request remembers its first denial, which says nothing about its other keys.
+            boolean isOwnRule = exchange.authorizer().lastDecision().allowed()
+                    ? !isRefusal(status)
+                    : isRefusal(status) && scope.equals(exchange.authorizer().lastScope());
+            lines.add(new Line(own.action, own.path, shown(scope), key.version, isOwnRule ? own.rule : "", status));
         }
         return lines;
     }
@@ -155,7 +158,8 @@ public final class AuditLog {
     private Line line(Authorizer authorizer, String action, String path, int status) {
         String scope = authorizer.lastScope();
         String resource = shown(scope);
-        return new Line(action, path, resource, authorizer.lastDecision().rule().replace(scope, resource), status);
+        return new Line(
+                action, path, resource, "", authorizer.lastDecision().rule().replace(scope, resource), status);
     }
 
     private String shown(String scope) {
@@ -175,6 +179,9 @@ public final class AuditLog {
         appendField(json, "action", line.action, maxBytes);
         appendField(json, "path", line.path, maxBytes);
         appendField(json, "resource", line.resource, maxBytes);
+        if (!line.version.isEmpty()) {
+            appendField(json, "version", line.version, MAX_FAILED_FIELD_BYTES);
+        }
         json.append("\"allowed\":").append(!isRefusal(line.status)).append(',');
         appendField(json, "rule", line.rule, maxBytes);
         if (omittedKeys > 0) {

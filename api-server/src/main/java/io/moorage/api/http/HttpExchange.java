@@ -169,7 +169,12 @@ public final class HttpExchange {
 
     /** Counts more keys of a request that cannot be split; see {@link RequestAllowance#chargeOnCredit}. */
     public void chargeOnCredit(int keys) {
-        allowance.chargeOnCredit(keys);
+        chargeOnCredit(keys, 0);
+    }
+
+    /** See {@link RequestAllowance#chargeOnCredit}. */
+    public void chargeOnCredit(int keys, int refusedKeys) {
+        allowance.chargeOnCredit(keys, refusedKeys);
     }
 
     /** Gives a key that the request changes a line in the audit log, in place of the request's own. */
@@ -179,7 +184,12 @@ public final class HttpExchange {
 
     /** Like {@link #auditKey(String, String)}, for a key with an outcome of its own. @param status 0: that of the request */
     public void auditKey(String volume, String key, int status) {
-        auditedKeys.add(new AuditLog.Key(volume, key, status));
+        auditVersion(volume, key, "", status);
+    }
+
+    /** Like {@link #auditKey(String, String, int)}, for a request that names a version of the key. */
+    public void auditVersion(String volume, String key, String version, int status) {
+        auditedKeys.add(new AuditLog.Key(volume, key, version, status));
     }
 
     List<AuditLog.Key> auditedKeys() {

@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
@@ -36,6 +37,9 @@ public final class RequestAllowance {
 
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long REPORT_BYTES = 1 << 20;
+
+    /** The debt of a volume locks out all of its users. */
+    private static final int MAX_VOLUME_DEBT_SECONDS = 10;
 
     /** Enough for 1,000 mounts of one user. */
     private static final RateLimits RENEWALS = new RateLimits(100, 0);
@@ -125,12 +129,22 @@ public final class RequestAllowance {
         }
     }
 
-    /** Charges more keys as requests, to the limits that have admitted this one. Later requests are refused until the debt is paid. */
-    public void chargeOnCredit(int keys) {
-        if (keys > 0) {
-            charged.stream().distinct().forEach(bucket -> bucket.take(keys));
-            batchedFiles += keys;
+    /**
+     * Charges more keys as requests, to the limits that have admitted this one. Later requests are refused until the debt is paid.
+     *
+     * @param refusedKeys for which the sender lacks the right; they cost the volume nothing
+     */
+    public void chargeOnCredit(int keys, int refusedKeys) {
+        for (RateBucket bucket : Set.copyOf(charged)) {
+            long amount = bucket.limit().owner() == Owner.USER
+                    ? (long) keys + refusedKeys
+                    : Math.min(keys, (long) ((MAX_VOLUME_DEBT_SECONDS - bucket.debtSeconds())
+                            * bucket.limit().perSecond()));
+            if (amount > 0) {
+                bucket.take(amount);
+            }
         }
+        batchedFiles += Math.max(0, keys);
     }
 
     /**

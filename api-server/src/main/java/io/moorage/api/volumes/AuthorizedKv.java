@@ -213,6 +213,9 @@ final class AuthorizedKv implements Kv {
     @Override
     public LeaseResult revoke(long lease, CallOptions call) {
         checkLease(lease, Permission.DELETE);
+        kv.get()
+                .lease(lease, CallOptions.DEFAULT)
+                .ifPresent(view -> view.keys().forEach(key -> exchange.auditKey(volume, key)));
         return kv.get().revoke(lease, call);
     }
 

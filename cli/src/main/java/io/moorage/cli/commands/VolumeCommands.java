@@ -271,7 +271,14 @@ public final class VolumeCommands extends CliCommand.Group {
             Table table = new Table()
                     .row("name", volume.name())
                     .row("status", status.phase() + (reason(volume).isEmpty() ? "" : ": " + reason(volume)))
-                    .row("entries", usage.entries())
+                    .row(
+                            "entries",
+                            usage.entries()
+                                    + (usage.keptVersions() == 0
+                                            ? ""
+                                            : ", and "
+                                                    + Units.count(
+                                                            usage.keptVersions(), "kept version", "kept versions")))
                     .row("size", ByteSize.format(usage.bytes()))
                     .row(
                             "stored",

@@ -86,6 +86,7 @@ public record VolumeInfo(
      * @param storedBytes what they take on each replica
      * @param borrowedBytes what the source of a clone stores for it
      * @param outdatedExtents extents that wait to be rewritten in another form
+     * @param keptVersions noncurrent versions and delete markers, which count for the quota like entries
      */
     public record Usage(
             long entries,
@@ -95,7 +96,21 @@ public record VolumeInfo(
             long borrowedBytes,
             long extents,
             long outdatedExtents,
-            long historyEntries) {
+            long historyEntries,
+            long keptVersions) {
+        /** For a volume without noncurrent versions. */
+        public Usage(
+                long entries,
+                long bytes,
+                long storedBytes,
+                long coldBytes,
+                long borrowedBytes,
+                long extents,
+                long outdatedExtents,
+                long historyEntries) {
+            this(entries, bytes, storedBytes, coldBytes, borrowedBytes, extents, outdatedExtents, historyEntries, 0);
+        }
+
         /** Returns what compression, deduplication and holes save. */
         public long savedBytes() {
             return Math.max(0, bytes - storedBytes - coldBytes - borrowedBytes);

@@ -117,7 +117,11 @@ final class CurrentEntries {
 
     /** @throws io.moorage.node.store.command.Refusal QUOTA_EXCEEDED if an entry of this size does not fit into the volume */
     void checkQuota(VolumeState volume, byte[] key, Entry old, long size) {
-        entryQuota(volume).write(key, old).check();
+        EntryQuota quota = entryQuota(volume);
+        quota.write(key, old).check();
+        if (old == null) {
+            quota.checkUpload(key, size);
+        }
         volume.checkQuota(old == null && !Keys.isHidden(key) ? 1 : 0, growth(volume, key, old, size));
     }
 

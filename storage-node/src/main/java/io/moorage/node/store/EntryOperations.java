@@ -205,7 +205,10 @@ final class EntryOperations {
         Entry old = context.currentEntry(volume.id, key);
         Preconditions.check(delete.getPrecondition(), delete.getKey(), old);
         entries.checkReplaceable(volume, key, delete.getKey(), old);
-        entries.entryQuota(volume).delete(key, old).check();
+        if (!entries.entryQuota(volume).delete(key, old).fits()) {
+            // The key does not exist, and another marker would change nothing but the count.
+            return EntryChange.getDefaultInstance();
+        }
         EntryChange.Builder change = EntryChange.newBuilder().setReplaced(old != null);
         if (old != null && delete.getReturnPrevious()) {
             describePrevious(volume, old, change);

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * Adds up what one command does to the quota of entries, before its first change. That quota counts every record that a user can make a
  * volume keep: current entries, the directories that a write creates above them, noncurrent versions and delete markers.
  *
+ * <p>Unfinished uploads have an allowance of their own, so that one can replace a file of a full volume.
+ *
  * <p>Deleting a key that exists always fits, although it may leave a marker. Before store format 15 this class allows everything, and
  * {@link VolumeState#checkQuota} counts only the entries that a command names.
  */
@@ -25,6 +27,11 @@ import org.jspecify.annotations.Nullable;
 final class EntryQuota {
     /** Bounds the time for which counting uploads occupies the apply thread. */
     private static final int MAX_COUNTED_UPLOADS = 10_000;
+
+    private static final int SMALL_PART_BYTES = 1 << 20;
+
+    /** Leaves room for the other hidden entries, such as open files without a name. */
+    private static final int SPARE_PARTS = 20;
 
     private final ApplyContext context;
     private final NoncurrentVersions noncurrent;
@@ -45,9 +52,7 @@ final class EntryQuota {
 
     /** Counts a new current entry for a key, and the directories that it needs. */
     EntryQuota write(byte[] key, @Nullable Entry old) {
-        if (applies && Keys.isHidden(key)) {
-            more += old == null && beginsUpload(key) ? 1 + countUploads() : 0;
-        } else if (applies) {
+        if (applies && !Keys.isHidden(key)) {
             String name = Keys.text(key);
             boolean isCounted = old == null && TreePaths.isDirectory(name) && !newDirectories.add(name);
             more += retired(key, old) + (isCounted ? 0 : 1);
@@ -98,18 +103,19 @@ final class EntryQuota {
     /** Refuses with QUOTA_EXCEEDED. A command that adds nothing is allowed even if the volume is over its quota. */
     void check() {
 
-        if (applies && more > 0 && more > room()) {
+        if (!fits()) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_QUOTA_EXCEEDED,
                     "volume '" + volume.spec.getName() + "' holds " + (volume.entries + volume.noncurrentVersions)
                             + " of at most "
                             + volume.spec.getQuotaEntries() + " entries, and has no room for " + more
-                            + " more; directories, versions, delete markers and unfinished uploads count too: delete something or raise quota.entries");
+                            + " more; directories, versions and delete markers count too: delete something or raise quota.entries");
         }
     }
 
-    private long room() {
-        return volume.spec.getQuotaEntries() - volume.entries - volume.noncurrentVersions;
+    boolean fits() {
+        return !applies
+                || more <= Math.max(0, volume.spec.getQuotaEntries() - volume.entries - volume.noncurrentVersions);
     }
 
     private boolean isVersioned() {
@@ -124,17 +130,35 @@ final class EntryQuota {
         return (old == null || VolumeState.keeps(state, old) ? 0 : -1) + (dropsNullVersion ? -1 : 0);
     }
 
-    /** An upload is a hidden directory with a record and its parts. Parts count for the quota of bytes only. */
-    private static boolean beginsUpload(byte[] key) {
-        String name = Keys.text(key);
-        return name.startsWith(StoreLimits.UPLOADS) && name.endsWith("/" + StoreLimits.UPLOAD_RECORD);
+    /**
+     * Checks a new record of an upload, which is a hidden directory with a record and its parts. Only the last part of an upload that can be
+     * completed is small, and the quota of bytes limits the others.
+     */
+    void checkUpload(byte[] key, long size) {
+        if (!applies || !Keys.isHidden(key) || !Keys.text(key).startsWith(StoreLimits.UPLOADS)) {
+            return;
+        }
+        long quota = volume.spec.getQuotaEntries();
+        if (Keys.text(key).endsWith("/" + StoreLimits.UPLOAD_RECORD)) {
+            if (volume.hiddenEntries >= quota && countUploads() >= quota) {
+                throw tooMany("unfinished uploads");
+            }
+        } else if (size < SMALL_PART_BYTES
+                && (volume.hiddenEntries - SPARE_PARTS - volume.logicalBytes / SMALL_PART_BYTES) / 2 >= quota) {
+            throw tooMany("small parts of unfinished uploads");
+        }
     }
 
-    /** Returns the number of unfinished uploads, or any number that leads to the same decision. */
+    private Refusal tooMany(String what) {
+        return Refusal.of(
+                ErrorCode.ERROR_CODE_QUOTA_EXCEEDED,
+                "volume '" + volume.spec.getName() + "' has too many " + what + " for its quota of "
+                        + volume.spec.getQuotaEntries()
+                        + " entries: complete or abort uploads, or raise quota.entries");
+    }
+
+    /** Returns the number of unfinished uploads, or a greater one if they are very many. */
     private long countUploads() {
-        if (volume.hiddenEntries < room()) {
-            return 0;
-        }
         byte[] from = Keys.entry(volume.id, Keys.utf8(StoreLimits.UPLOADS));
         try (Cursor cursor = context.transaction.range(Family.HEAD, from, Keys.after(from))) {
             int count = 0;

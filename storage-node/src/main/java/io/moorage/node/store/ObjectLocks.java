@@ -11,7 +11,7 @@ import io.moorage.protocol.v1.Retention;
 import io.moorage.protocol.v1.RetentionMode;
 import io.moorage.protocol.v1.RetentionRule;
 import io.moorage.protocol.v1.VersioningState;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 
 /**
  * Enforces S3 Object Lock: legal holds and retention periods that forbid to delete a version permanently
@@ -28,7 +28,7 @@ final class ObjectLocks {
                 || spec.getVersioning() != VersioningState.VERSIONING_STATE_ENABLED) {
             return ObjectLock.getDefaultInstance();
         }
-        long lengthMs = TimeUnit.DAYS.toMillis(rule.getDays());
+        long lengthMs = Duration.ofDays(rule.getDays()).toMillis();
         // A clock that is behind must not shorten the lock, and one that was years ahead at most doubles it.
         long startMs = Math.min(GroupTime.latestMs(context), context.timeMs + lengthMs);
         return ObjectLock.newBuilder()

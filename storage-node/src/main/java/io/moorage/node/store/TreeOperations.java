@@ -258,7 +258,8 @@ final class TreeOperations {
         }
         if (copy.getReplaceAttributes()) {
             entry.clearAttributes().addAllAttributes(copy.getAttributesList());
-        } else if (context.format() >= StoreLimits.RULES_FORMAT) {
+        } else if (context.format() >= StoreLimits.RULES_FORMAT
+                && !copy.getFrom().equals(copy.getTo())) {
             // As in S3, the copy of a public object is private.
             entry.clearAttributes()
                     .addAllAttributes(source.getAttributesList().stream()

@@ -97,7 +97,7 @@ class StoreFormatTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"14, 8508791535315236311", "15, 1438553965898176371"})
+    @CsvSource({"14, 8508791535315236311", "15, -2795071555869681331"})
     void volumesWithRulesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 20; seed++) {
             hash = 31 * hash + VolumeRulesTest.simulate(seed, storeFormat);

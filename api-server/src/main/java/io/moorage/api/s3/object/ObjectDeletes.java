@@ -24,6 +24,7 @@ import io.moorage.protocol.v1.VersionSelector;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -100,6 +101,8 @@ public final class ObjectDeletes implements AutoCloseable {
                 exchange.header("If-Match"),
                 exchange.dateHeader("x-amz-if-match-last-modified-time"),
                 exchange.header(IF_SIZE).map(ObjectDeletes::size));
+        deletion.version()
+                .ifPresent(version -> exchange.http().auditVersion(bucket.name(), deletion.key(), version, 0));
         Outcome outcome = delete(bucket, deletion, Authorization.bypassesGovernance(exchange));
         outcome.version().or(outcome::marker).ifPresent(version -> exchange.setHeader("x-amz-version-id", version));
         if (outcome.marker().isPresent()) {
@@ -171,12 +174,18 @@ public final class ObjectDeletes implements AutoCloseable {
                         () -> delete(exchange, bucket, deletion, bypassGovernance), workers))
                 .toList();
         List<Outcome> outcomes = running.stream().map(CompletableFuture::join).toList();
-        exchange.http().chargeOnCredit(outcomes.size() - 1);
+        int refused = (int) outcomes.stream()
+                .filter(outcome -> outcome.error()
+                        .filter(error -> error.status() == HttpURLConnection.HTTP_FORBIDDEN)
+                        .isPresent())
+                .count();
+        exchange.http().chargeOnCredit(outcomes.size() - refused - 1, refused);
         for (Outcome outcome : outcomes) {
             exchange.http()
-                    .auditKey(
+                    .auditVersion(
                             bucket.name(),
                             outcome.key(),
+                            outcome.version().orElse(""),
                             outcome.error().map(S3Exception::status).orElse(0));
         }
         exchange.respond(200, document(outcomes, request.quiet()));
