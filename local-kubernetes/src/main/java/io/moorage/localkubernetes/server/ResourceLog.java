@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -60,7 +61,9 @@ final class ResourceLog implements AutoCloseable {
         long total = Files.size(file);
         long good = 0;
         int number = 0;
-        try (BufferedReader reader = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
+        // This reader replaces a character that was cut in half; the checksum then rejects its line.
+        try (BufferedReader reader =
+                new BufferedReader(new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
                 number++;
                 long end = good + line.getBytes(StandardCharsets.UTF_8).length + 1;
@@ -75,8 +78,6 @@ final class ResourceLog implements AutoCloseable {
                 replay.accept(change);
                 good = end;
             }
-        } catch (java.nio.charset.CharacterCodingException e) {
-            throw new IOException(file + " is damaged after line " + number, e);
         }
         return good;
     }
@@ -106,6 +107,10 @@ final class ResourceLog implements AutoCloseable {
      */
     synchronized long append(ObjectNode change) {
         try {
+            if (channel.position() != size) {
+                // A full disk has cut the former change short. Another line after it would make the file a damaged one.
+                channel.truncate(size);
+            }
             size += write(channel, change);
             return ++appended;
         } catch (IOException e) {

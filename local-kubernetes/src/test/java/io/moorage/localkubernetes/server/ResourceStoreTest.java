@@ -2,10 +2,12 @@ package io.moorage.localkubernetes.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -54,6 +56,31 @@ class ResourceStoreTest {
             try (ResourceStore store = ResourceStore.open(file())) {
                 assertThat(store.get(KEY).orElseThrow().path("number").asInt()).isEqualTo(7);
             }
+        }
+    }
+
+    @Test
+    void changeThatAFullDiskCutShortLeavesNoTrace() throws Exception {
+        Path disk = Files.createDirectories(file().getParent());
+        int mounted = new ProcessBuilder("sh", "-c", "mount -t tmpfs -o size=64k moorage-test \"$0\"", disk.toString())
+                .start()
+                .waitFor();
+        assumeThat(mounted)
+                .as("a file system can be mounted (on Linux, as root)")
+                .isZero();
+        try {
+            try (ResourceStore store = ResourceStore.open(file())) {
+                assertThatThrownBy(() -> store.put(KEY, object(1).put("text", "x".repeat(100_000))))
+                        .isInstanceOf(UncheckedIOException.class);
+                store.put(KEY, object(2));
+                store.put(KEY, object(3));
+            }
+            Files.write(file(), new byte[] {'0', (byte) 0xc3}, StandardOpenOption.APPEND);
+            try (ResourceStore store = ResourceStore.open(file())) {
+                assertThat(store.get(KEY).orElseThrow().path("number").asInt()).isEqualTo(3);
+            }
+        } finally {
+            new ProcessBuilder("umount", "--lazy", disk.toString()).start().waitFor();
         }
     }
 
