@@ -92,6 +92,7 @@ final class Housekeeping implements AutoCloseable {
                 : raft.leaderWatch().idlePeriodMs();
         add(LeaderWatch.PERIOD_MS, idleWatchMs, "watching leaders", this::watchLeaders);
         forPeers(1000, "checking free space and failed replicas", this::checkReplicas);
+        forPeers(1000, "recording the floors of logs", raft::recordFloors);
         forPeers(500, "asking for the keys of locked replicas", raft.encrypted()::maintain);
         forPeers(1000, "downloading missing extents", () -> forEachReplica(Replica::repair));
         forPeers(SLOW_ROUND_MS, "freeing extents", this::freeExtents);
@@ -121,15 +122,22 @@ final class Housekeeping implements AutoCloseable {
         for (UUID group : raft.groups()) {
             stopIfNeeded(group);
         }
-        if (space.hasRoomForLogs()) {
+        boolean isAlone = config.network().isInProcess();
+        if (isAlone ? space.hasRoomToOpen() : space.hasRoomForLogs()) {
             raft.stopped().reopen();
+        }
+        if (isAlone) {
+            space.adjustSpareSpace();
         }
     }
 
     private void stopIfNeeded(UUID group) throws IOException {
         Replica replica;
+        boolean mustYield;
         try {
             replica = raft.replica(group);
+            // No other member can take over from the only one. Its reads need no space, and its log is preallocated.
+            mustYield = space.isExhausted() && !raft.isOnlyMember(group);
         } catch (CallException e) {
             // The group is being opened or removed.
             return;
@@ -138,7 +146,7 @@ final class Housekeeping implements AutoCloseable {
             raft.stopped().stopForSpace(group, replica.failure());
         } else if (replica.hasFailed()) {
             raft.stopped().stop(group, replica.failure() + "; restart the node when the cause is fixed");
-        } else if (space.isExhausted()) {
+        } else if (mustYield) {
             raft.stopped()
                     .stopForSpace(
                             group,

@@ -2,6 +2,7 @@ package io.moorage.node;
 
 import io.moorage.node.config.NodeConfig;
 import io.moorage.node.disk.StorageDirectory;
+import io.moorage.node.extent.Disk;
 import io.moorage.node.raft.ratis.RatisSettings;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.NodeConnections;
@@ -63,6 +64,11 @@ public final class StorageNodeMain {
             System.err.println(e.getMessage());
             System.exit(EXIT_DIRECTORY);
         } catch (IOException | RuntimeException e) {
+            if (Disk.isFull(e)) {
+                System.err.println("the node cannot start, because its disk is full (" + Reasons.of(e)
+                        + "): delete other files from the disk, or enlarge it");
+                System.exit(EXIT_SOFTWARE);
+            }
             boolean isPortInUse = e instanceof BindException || e.getCause() instanceof BindException;
             LOG.error("the node cannot start", e);
             System.err.println("the node cannot start: " + Reasons.of(e));

@@ -11,6 +11,8 @@ import static org.awaitility.Awaitility.await;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeStore;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
@@ -58,7 +60,11 @@ class FullDiskTest {
     private int leader;
 
     private void start(String reserve) throws Exception {
-        for (int node = 0; node < 3; node++) {
+        start(reserve, 3);
+    }
+
+    private void start(String reserve, int nodes) throws Exception {
+        for (int node = 0; node < nodes; node++) {
             Path disk = Files.createDirectories(directory.resolve("node-" + node));
             boolean mounted = run("mount", "-t", "tmpfs", "-o", "size=256m", "moorage-test", disk.toString());
             assumeThat(mounted)
@@ -67,7 +73,7 @@ class FullDiskTest {
         }
         cluster = new InProcessCluster(
                 directory,
-                3,
+                nodes,
                 Map.of(
                         "MOORAGE_STORAGE_RESERVE_BYTES",
                         reserve,
@@ -119,6 +125,10 @@ class FullDiskTest {
         // The reserve is used up as well: the node must leave its groups before a write to a Raft log fails.
         fill(follower, 0);
         await().atMost(LIMIT).until(() -> replica(follower).getState() == ReplicaState.REPLICA_STATE_FAILED);
+        assertThat(new ClusterSnapshot(cluster.client().admin().describe(LIMIT))
+                        .group(volume.volume().group())
+                        .flatMap(GroupSnapshot::fullDisk))
+                .hasValueSatisfying(why -> assertThat(why).contains("the disk of node node-" + follower + " is full"));
         for (int i = 0; i < 200; i++) {
             put(volume, "while-full-" + i, content(60_000 + i), CallOptions.DEFAULT);
         }
@@ -215,6 +225,17 @@ class FullDiskTest {
                 await().pollDelay(Duration.ZERO).atMost(LIMIT).until(() -> isStored(key, content(size))));
         empty(leader);
         assertCompleteWithoutPeers(leader, WRITES_WHILE_FULL);
+    }
+
+    @Test
+    void onlyCopyServesReadsAndDeletesWithoutAnyFreeSpace() throws Exception {
+        start("32MiB", 1);
+        fill(0, 0);
+        awaitFull(0);
+        assertRefused(1000);
+        assertThat(get(volume, "large", PATIENT)).isEqualTo(content(5_000_000));
+        volume.delete("small", Precondition.getDefaultInstance(), PATIENT);
+        assertThat(volume.stat("small", PATIENT)).isEmpty();
     }
 
     private void assertBatchIsStored(MountResponse mount) throws IOException {

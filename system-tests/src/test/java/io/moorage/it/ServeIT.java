@@ -237,6 +237,7 @@ class ServeIT {
                     writer.join();
                 }
             }
+            assertRefusedWithoutItsState();
             server.start();
             acknowledged.forEach((key, size) -> assertThat(Arrays.equals(
                             s3.getObjectAsBytes(it -> it.bucket("files").key(key))
@@ -246,6 +247,15 @@ class ServeIT {
                     .isTrue());
         }
         server.moorage(0, "fsck", "files");
+    }
+
+    /** Takes the replica's state away, as an incomplete copy would, and puts it back. */
+    private void assertRefusedWithoutItsState() throws Exception {
+        Path groups = server.data.resolve("data/node/groups");
+        Path away = Files.move(groups, directory.resolve("away"));
+        assertThat(server.refusal()).contains("is missing", "accept-loss").doesNotContain("\tat ");
+        Files.delete(groups);
+        Files.move(away, groups);
     }
 
     private boolean exists(String glob) throws IOException {

@@ -130,6 +130,7 @@ public record ManagedVolume(
                     group.map(GroupSnapshot::keys)
                             .filter(GroupKeys::isLocked)
                             .map(GroupKeys::lockReason)
+                            .or(() -> group.flatMap(GroupSnapshot::fullDisk))
                             .orElse("its group has no leader: " + readyOfAll + "answer"),
                     statuses);
         }

@@ -8,12 +8,16 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.users.Users;
 import io.moorage.client.MoorageException;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.sdk.model.HealthReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -101,7 +105,10 @@ public final class HealthApi {
         }
         List<ManagedNode> nodes = plane.nodes();
         degraded |= nodes.stream().anyMatch(node -> !node.view().reachable());
-        for (String trouble : List.of(plane.trouble(), plane.missingReplicas())) {
+        ClusterSnapshot cluster =
+                new ClusterSnapshot(nodes.stream().map(ManagedNode::view).toList());
+        String stopped = unavailable ? stoppedReplica(cluster) : "";
+        for (String trouble : List.of(stopped, plane.trouble(), plane.missingReplicas())) {
             if (!trouble.isEmpty()) {
                 degraded = true;
                 reason = reason.isEmpty() ? trouble : reason + "; " + trouble;
@@ -120,11 +127,35 @@ public final class HealthApi {
                         reason,
                         plane.rebalancing(),
                         plane.healing(),
-                        plane.spaceWarning(),
+                        spaceWarning(cluster),
                         publicVolumes(volumes),
                         showsRules ? rules.list(names) : List.of(),
                         volumes.stream().map(VolumeJson::of).toList(),
                         nodes.stream().map(NodesApi::json).toList()));
+    }
+
+    /** The operator cannot record its warning if the resources are on the full disk too, as in a local cluster. */
+    private String spaceWarning(ClusterSnapshot cluster) {
+        String recorded = plane.spaceWarning();
+        return !recorded.isEmpty() || cluster.fullNodes().isEmpty()
+                ? recorded
+                : "the disk of " + String.join(", ", cluster.fullNodes())
+                        + " is full, and takes no new data; delete data or other files from it, or enlarge it";
+    }
+
+    /** Says why a replica has stopped, which explains an outage better than the missing leader does; "" if none has. */
+    private static String stoppedReplica(ClusterSnapshot cluster) {
+        for (GroupSnapshot group : cluster.groups()) {
+            Optional<String> why = group.fullDisk()
+                    .or(() -> group.replicas().values().stream()
+                            .filter(replica -> replica.getState() == ReplicaState.REPLICA_STATE_FAILED)
+                            .findFirst()
+                            .map(replica -> "group " + group.id() + ": " + replica.getReason()));
+            if (group.leader().isEmpty() && why.isPresent()) {
+                return why.get();
+            }
+        }
+        return "";
     }
 
     /** A group has no leader while it elects one, as after each transfer of leadership. That is no outage, so this waits for it. */

@@ -261,10 +261,16 @@ final class LiveCluster {
     void probe(Duration timeout) {
         GroupId group = systemGroup()
                 .or(() -> groups().stream().filter(this::hasLeader).findFirst())
-                .orElseThrow(() ->
-                        unavailable("no group of the cluster has a leader among the nodes that answer; the cluster"
-                                + " is starting, or too many nodes are down"));
+                .orElseThrow(() -> unavailable(fullDisk()
+                        .orElse("no group of the cluster has a leader among the nodes that answer; the cluster"
+                                + " is starting, or too many nodes are down")));
         client.volumes(group, QUORUM.withDeadline(timeout));
+    }
+
+    private Optional<String> fullDisk() {
+        return snapshot().groups().stream()
+                .flatMap(group -> group.fullDisk().stream())
+                .findFirst();
     }
 
     /** Addresses of members of groups that are not queried yet. */

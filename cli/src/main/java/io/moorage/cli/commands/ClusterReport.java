@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -60,6 +61,7 @@ record ClusterReport(
 
     private static final HealthReport NO_REPORT =
             new HealthReport("Unavailable", "", "", "", "", Map.of(), List.of(), List.of(), List.of());
+    private static final Set<String> STOPPED = Set.of("failed", "damaged", "locked", "rewriting");
     private static final Duration NODE_TIMEOUT = Duration.ofSeconds(2);
 
     /**
@@ -96,6 +98,12 @@ record ClusterReport(
             return replicas().mapToLong(NodeStatus.Replica::storedBytes).sum();
         }
 
+        /** Whether {@link #storedBytes} is complete: a replica that has stopped reports no size. */
+        boolean knowsStoredBytes() {
+            return hasReport()
+                    && replicas().noneMatch(replica -> replica.storedBytes() == 0 && STOPPED.contains(replica.state()));
+        }
+
         boolean hasReport() {
             return node != null && node.capacityBytes() > 0;
         }
@@ -112,6 +120,7 @@ record ClusterReport(
                 json.put("lag", lag());
                 json.put("missingExtents", missingExtents());
                 json.put("storedBytes", storedBytes());
+                json.put("storedBytesKnown", knowsStoredBytes());
                 json.put("freeBytes", node.freeBytes());
                 json.put("capacityBytes", node.capacityBytes());
                 json.put("cordoned", node.cordoned());

@@ -161,7 +161,7 @@ public final class StatusCommand extends CliCommand {
                     known ? process.leads() + " of " + process.groups() : "-",
                     known ? process.lag() : "-",
                     known ? process.missingExtents() : "-",
-                    known ? ByteSize.format(process.storedBytes()) : "-",
+                    process.knowsStoredBytes() ? ByteSize.format(process.storedBytes()) : "-",
                     known ? ByteSize.format(node.freeBytes()) + " of " + ByteSize.format(node.capacityBytes()) : "-");
         }
         return table;
@@ -172,11 +172,13 @@ public final class StatusCommand extends CliCommand {
         for (VolumeInfo volume : volumes) {
             List<String> replicas = new ArrayList<>();
             volume.status().replicas().forEach(replica -> replicas.add(describeReplica(replica)));
+            boolean known =
+                    volume.usage().entries() > 0 || !volume.status().phase().equals("Unavailable");
             table.row(
                     volume.name(),
                     volume.status().phase(),
-                    volume.usage().entries(),
-                    ByteSize.format(volume.usage().bytes()),
+                    known ? volume.usage().entries() : "-",
+                    known ? ByteSize.format(volume.usage().bytes()) : "-",
                     String.join(", ", replicas));
         }
         return table;

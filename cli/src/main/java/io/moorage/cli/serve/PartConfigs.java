@@ -64,7 +64,7 @@ final class PartConfigs {
                 "raft.max-queued-bytes", Long.toString(HEAP_BYTES / 16));
         Map<String, String> dictated = Map.of(
                 "node.name", StorageNodes.node(LocalCluster.NAME, 0),
-                "storage.directory", settings.directory().resolve("data/node").toString(),
+                "storage.directory", ServeDirectory.node(settings.directory()).toString(),
                 "network.host", InProcess.HOST,
                 "network.bind", "127.0.0.1",
                 "network.service-port", Integer.toString(InProcess.NODE_PORT),

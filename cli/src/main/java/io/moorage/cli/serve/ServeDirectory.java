@@ -7,8 +7,11 @@ import io.moorage.cli.cluster.ClusterFile;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.localkubernetes.controllers.VolumeClaims;
 import io.moorage.localkubernetes.server.PrivateFiles;
+import io.moorage.node.disk.SpareSpace;
+import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.Reasons;
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -18,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Checks and prepares the directory and the ports of {@code moorage serve}. {@link ClusterDirectory} describes the files. */
 final class ServeDirectory {
@@ -28,6 +32,9 @@ final class ServeDirectory {
             "ZstdTempFolder",
             "io.netty.native.workdir",
             "org.conscrypt.native.workdir");
+
+    /** RocksDB's library alone takes about this much. */
+    private static final long START_BYTES = 16 << 20;
 
     private ServeDirectory() {}
 
@@ -59,6 +66,10 @@ final class ServeDirectory {
     /** Records this process in the locked directory. */
     static LocalCluster prepare(ServeSettings settings) throws IOException {
         checkPorts(settings);
+        Path temporary = settings.directory().resolve("tmp");
+        // A killed process leaves its libraries behind.
+        VolumeClaims.deleteTree(temporary);
+        makeRoom(settings.directory());
         LocalCluster cluster = LocalCluster.serve(
                 settings.directory(),
                 ClusterFile.ofServe(
@@ -68,9 +79,6 @@ final class ServeDirectory {
                         settings.tlsDirectory()
                                 .map(own -> own.resolve("tls.crt").toString())
                                 .orElse(null)));
-        Path temporary = settings.directory().resolve("tmp");
-        // A killed process leaves its libraries behind.
-        VolumeClaims.deleteTree(temporary);
         for (Path directory : List.of(temporary, settings.directory().resolve("data"))) {
             PrivateFiles.createDirectory(directory);
         }
@@ -78,6 +86,33 @@ final class ServeDirectory {
             TEMPORARY_DIRECTORY_PROPERTIES.forEach(property -> System.setProperty(property, temporary.toString()));
         }
         return cluster;
+    }
+
+    /** Returns the storage directory of the node. */
+    static Path node(Path directory) {
+        return directory.resolve("data/node");
+    }
+
+    /** @throws Failure if the disk is too full for a start, even without the node's spare space */
+    private static void makeRoom(Path directory) throws IOException {
+        File disk = directory.toFile();
+        // The size is 0 if the file system does not tell it.
+        if (disk.getTotalSpace() > 0) {
+            new SpareSpace(node(directory)).releaseIfNeeded(disk.getUsableSpace() - START_BYTES);
+            if (disk.getUsableSpace() < START_BYTES) {
+                throw diskFull(directory, null);
+            }
+        }
+    }
+
+    static Failure diskFull(Path directory, @Nullable Throwable cause) {
+        return Failure.of(
+                ExitCode.NO_SPACE,
+                "the disk or quota of " + directory + " is full ("
+                        + ByteSize.format(directory.toFile().getUsableSpace())
+                        + " free): delete other files from that disk, or enlarge it, until 64 MiB are free, and start again."
+                        + " Delete nothing in this directory",
+                cause);
     }
 
     private static void checkPorts(ServeSettings settings) {

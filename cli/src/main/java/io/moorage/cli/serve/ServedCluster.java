@@ -21,6 +21,7 @@ import io.moorage.client.form.ClusterKeys;
 import io.moorage.localkubernetes.LocalKubernetes;
 import io.moorage.mover.Mover;
 import io.moorage.node.StorageNode;
+import io.moorage.node.extent.Disk;
 import io.moorage.node.kv.RocksLibrary;
 import io.moorage.operator.MoorageOperator;
 import io.moorage.operator.common.OneProcess;
@@ -130,6 +131,11 @@ public final class ServedCluster {
                     session, settings, cluster, key, !hadKey && settings.key().isEmpty());
             served.startBackground();
             Thread.currentThread().join();
+        } catch (IOException | RuntimeException e) {
+            if (Disk.isFull(e)) {
+                throw ServeDirectory.diskFull(directory, e);
+            }
+            throw e;
         }
     }
 

@@ -1,5 +1,6 @@
 package io.moorage.client.cluster;
 
+import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Emigrant;
@@ -54,6 +55,20 @@ public final class GroupSnapshot {
 
     public GroupId id() {
         return id;
+    }
+
+    /** Names a full disk on which a replica has stopped, and the remedy; empty if there is none. */
+    public Optional<String> fullDisk() {
+        return replicas.entrySet().stream()
+                .filter(replica -> replica.getValue().getState() == ReplicaState.REPLICA_STATE_FAILED)
+                .flatMap(replica -> Stream.ofNullable(nodes.get(replica.getKey())))
+                .filter(NodeReport::isFull)
+                .flatMap(node -> node.info().stream())
+                .findFirst()
+                .map(
+                        node -> "the disk of node " + node.getName() + " is full ("
+                                + ByteSize.format(node.getFreeBytes())
+                                + " free): delete other files from that disk, or enlarge it; the node then continues by itself");
     }
 
     public GroupKeys keys() {
@@ -270,7 +285,7 @@ public final class GroupSnapshot {
      */
     public Optional<String> problem(int desiredMembers) {
         if (leader.isEmpty()) {
-            return Optional.of("it has no leader");
+            return fullDisk().or(() -> Optional.of("it has no leader"));
         }
         if (members().size() < desiredMembers) {
             return Optional.of("it has " + members().size() + " of " + desiredMembers + " replicas");

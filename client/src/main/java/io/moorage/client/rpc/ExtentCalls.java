@@ -256,7 +256,11 @@ public final class ExtentCalls {
                     directory.refresh();
                     return MoorageException.retryable(
                             ErrorCode.ERROR_CODE_UNAVAILABLE,
-                            "group " + group + " has no leader that answers",
+                            "group " + group + " has no leader that answers"
+                                    + directory
+                                            .fullDisk(group)
+                                            .map(why -> ": " + why)
+                                            .orElse(""),
                             Duration.ofSeconds(2));
                 });
         return call(leader, TIMEOUT_SECONDS, call);

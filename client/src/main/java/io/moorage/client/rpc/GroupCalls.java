@@ -498,6 +498,7 @@ public final class GroupCalls implements AutoCloseable {
         String reason = directory
                         .locked(group)
                         .map(GroupKeys::lockReason)
+                        .or(() -> directory.fullDisk(group))
                         .orElse(last == null ? "it has no leader that a majority follows" : last.getMessage())
                 + (nodes.isEmpty() ? "" : "; these nodes do not answer: " + nodes);
         return new MoorageException(

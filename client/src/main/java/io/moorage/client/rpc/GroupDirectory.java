@@ -159,6 +159,11 @@ public final class GroupDirectory {
         return routed.group(group).map(GroupSnapshot::keys).filter(GroupKeys::isLocked);
     }
 
+    /** See {@link GroupSnapshot#fullDisk}; as of the last query. */
+    public Optional<String> fullDisk(GroupId group) {
+        return routed.group(group).flatMap(GroupSnapshot::fullDisk);
+    }
+
     /** @throws MoorageException KEY_UNAVAILABLE if the operator has failed to unlock the group, so that waiting is futile */
     public void checkUnlockable(GroupId group) {
         if (locked(group).isPresent()) {

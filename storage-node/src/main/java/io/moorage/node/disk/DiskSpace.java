@@ -20,16 +20,17 @@ import org.slf4j.LoggerFactory;
  * <tr><td>R</td><td>{@link #isFull}: new data is refused with DISK_FULL; deletes, the log and writes under way use the
  *     reserve</td></tr>
  * <tr><td>R / 2</td><td>also entries are refused whose content is elsewhere or was stored before</td></tr>
- * <tr><td>R / 8</td><td>{@link #isExhausted}: replicas stop before a write to their log fails half way</td></tr>
+ * <tr><td>R / 8</td><td>{@link #isExhausted}: replicas stop before a write to their log fails half way, so that the other members
+ *     take over; the only member of a group serves until a write fails</td></tr>
  * </table>
  *
- * Stopped replicas open again from R / 4 on ({@link #hasRoomForLogs}).
+ * Stopped replicas open again from R / 4 on ({@link #hasRoomForLogs}), and on a node without peers from 32 MiB on.
  */
 public final class DiskSpace {
     private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
 
     /** Opening a log and a state takes this much at once. */
-    private static final long MIN_ROOM_BYTES = 32 << 20;
+    static final long MIN_ROOM_BYTES = 32 << 20;
 
     private final StorageDirectory directory;
     private final NodeConfig.Storage limits;
@@ -107,6 +108,18 @@ public final class DiskSpace {
         return free.get() >= Math.max(reserveBytes() / 4, MIN_ROOM_BYTES);
     }
 
+    /** Whether a replica can open at all, without a margin that keeps it from stopping again. */
+    public boolean hasRoomToOpen() {
+        return free.get() >= MIN_ROOM_BYTES;
+    }
+
+    /** Gives up the {@link SpareSpace} if the disk is full, and takes it again when there is room. To be called after {@link #update}. */
+    public void adjustSpareSpace() throws IOException {
+        SpareSpace spare = new SpareSpace(directory.root());
+        spare.releaseIfNeeded(free.get());
+        spare.keepIfPossible(free.get(), reserveBytes());
+    }
+
     public long freeBytes() {
         return free.get();
     }
@@ -148,6 +161,6 @@ public final class DiskSpace {
                 "node " + directory.identity().name() + " has " + ByteSize.format(free.get()) + " free, and needs "
                         + ByteSize.format(neededBytes)
                         + " (storage.reserve-bytes is " + ByteSize.format(reserveBytes())
-                        + "): delete data, add storage nodes, or give the node a larger disk");
+                        + "): delete data, add storage nodes, or give the node a larger disk; files of other programs count too");
     }
 }

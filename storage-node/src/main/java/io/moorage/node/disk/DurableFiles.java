@@ -48,7 +48,8 @@ public final class DurableFiles {
         sync(file.getParent());
     }
 
-    private static void sync(Path directory) throws IOException {
+    /** Makes the names in a directory durable. */
+    public static void sync(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }

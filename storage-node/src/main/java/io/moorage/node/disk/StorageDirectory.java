@@ -26,6 +26,9 @@ import java.util.UUID;
  * raft/{group}/          Raft log of each replica
  * groups/{group}/        state, extents and wrapped keys of each replica
  * locked/{group}/        Raft log of an encrypted replica, only while the node starts
+ * lost/                  files of an incomplete replica that did not fit when its loss was accepted; kept for manual inspection
+ * accept-loss            created by the owner, so that the next start opens incomplete replicas that are only copies
+ * spare-space            see {@link SpareSpace}
  * new-log/               Raft log of a replica, only while it is created
  * removed/               Raft logs that Ratis moved away when their groups were removed
  * successions/{group}    id of the group that replaced a group without a majority

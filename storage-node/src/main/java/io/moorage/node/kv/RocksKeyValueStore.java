@@ -23,6 +23,7 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.RocksObject;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -93,6 +94,13 @@ public final class RocksKeyValueStore implements KeyValueStore {
         } catch (RocksDBException e) {
             throw new IOException("cannot open the store in " + directory + ": " + e.getMessage(), e);
         }
+    }
+
+    /** Whether {@link #open} failed because a file of the store is damaged or missing. */
+    public static boolean isCorruption(IOException failure) {
+        return failure.getCause() instanceof RocksDBException rocks
+                && rocks.getStatus() != null
+                && rocks.getStatus().getCode() == Status.Code.Corruption;
     }
 
     @Override

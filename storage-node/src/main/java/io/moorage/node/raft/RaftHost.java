@@ -2,6 +2,7 @@ package io.moorage.node.raft;
 
 import io.moorage.node.config.NodeConfig;
 import io.moorage.node.disk.StorageDirectory;
+import io.moorage.node.extent.Disk;
 import io.moorage.node.raft.group.FormatUpgrade;
 import io.moorage.node.raft.group.LeaderWatch;
 import io.moorage.node.raft.group.LocalGroups;
@@ -9,6 +10,7 @@ import io.moorage.node.raft.group.Proposer;
 import io.moorage.node.raft.group.ReplicaStatus;
 import io.moorage.node.raft.log.LockedLogs;
 import io.moorage.node.raft.log.LogDirectory;
+import io.moorage.node.raft.log.LogFloors;
 import io.moorage.node.raft.log.LogInspection;
 import io.moorage.node.raft.log.LogReader;
 import io.moorage.node.raft.membership.EncryptedReplicas;
@@ -37,12 +39,14 @@ import io.moorage.protocol.v1.ReadLogResponse;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.Result;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -77,6 +81,7 @@ public final class RaftHost implements AutoCloseable {
     private final RatisClient client;
     private final LocalGroups groups;
     private final LogInspection inspection;
+    private final LogFloors floors;
     private final StoppedReplicas stopped;
     private final GroupMembership membership;
     private final EncryptedReplicas encrypted;
@@ -101,9 +106,13 @@ public final class RaftHost implements AutoCloseable {
         this.supersession = new SupersessionCheck(resources.peers(), superseded);
         supersession.beforeStart(directory.raft(), groups.self());
         this.inspection = new LogInspection(
-                directory.raft(), group -> new StateDirectory(directory.group(group), resources).appliedIndex());
-        List<UUID> locked = lockedLogs.hide(resources.keys());
-        Map<UUID, String> damaged = inspection.run();
+                directory, group -> new StateDirectory(directory.group(group), resources), groups.self(), isInProcess);
+        this.floors = new LogFloors(directory);
+        Map<UUID, LogInspection.Problem> problems = new TreeMap<>(inspection.findMissingLogs());
+        List<UUID> locked = new ArrayList<>(lockedLogs.hide(resources.keys()));
+        locked.removeAll(problems.keySet());
+        problems.putAll(inspection.run());
+        keepOnlyCopiesClosed(problems, lockedLogs);
         this.server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(groups.nodeId()))
                 .setProperties(RatisSettings.of(config, directory.raft(), directory.removed()))
@@ -115,7 +124,7 @@ public final class RaftHost implements AutoCloseable {
         this.client = new RatisClient(server);
         this.peerAddresses = new PeerAddressWatch(server);
         groups.connect(client);
-        this.stopped = new StoppedReplicas(client, groups, inspection, damaged);
+        this.stopped = new StoppedReplicas(client, groups, inspection, problems);
         this.membership = new GroupMembership(
                 groups,
                 stopped,
@@ -147,6 +156,48 @@ public final class RaftHost implements AutoCloseable {
                 config.raft().electionTimeout());
         this.recovery =
                 new QuorumLossRecovery(groups, stopped, membership, resources.peers(), supersession, superseded);
+    }
+
+    /** A node that is the whole store refuses to start. A node of a cluster starts, because other groups depend on it. */
+    private void keepOnlyCopiesClosed(Map<UUID, LogInspection.Problem> problems, LockedLogs lockedLogs)
+            throws IOException {
+        List<String> refusals = new ArrayList<>();
+        for (Map.Entry<UUID, LogInspection.Problem> problem : problems.entrySet()) {
+            if (problem.getValue().isOnlyCopy()) {
+                refusals.add(
+                        "group " + problem.getKey() + ": " + problem.getValue().reason());
+                lockedLogs.hide(problem.getKey());
+            }
+        }
+        if (isInProcess && !refusals.isEmpty()) {
+            lockedLogs.restore();
+            throw new IOException(String.join("; ", refusals));
+        }
+        refusals.forEach(refusal -> LOG.error("{}", refusal));
+    }
+
+    /** Records how far each log reaches, so that the next start notices missing files. To be called every second or so. */
+    public void recordFloors() throws IOException {
+        // The floor of a replica must not reach a new one of the same group.
+        synchronized (membership) {
+            for (UUID group : groups.ids()) {
+                try {
+                    floors.record(group, groups.division(group));
+                } catch (CallException | IllegalStateException | IllegalArgumentException | NoSuchFileException e) {
+                    LOG.debug("group {} is being opened, closed or moved", group);
+                } catch (IOException e) {
+                    // A full disk is reported elsewhere.
+                    if (!Disk.isFull(e)) {
+                        throw e;
+                    }
+                }
+            }
+        }
+    }
+
+    /** Whether this node is the only member of a group. */
+    public boolean isOnlyMember(UUID group) {
+        return LogFloors.isOnlyMember(groups.division(group));
     }
 
     public void start() throws IOException {

@@ -8,11 +8,14 @@ import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.StoreView;
 import io.moorage.protocol.DataKey;
+import io.moorage.protocol.SystemFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -53,6 +56,52 @@ public final class StateDirectory {
         }
         try (GroupStore store = open(current)) {
             return store.position().index();
+        }
+    }
+
+    /**
+     * The state that a closed replica would open.
+     *
+     * @param index applied log index; -1 if the state is missing, empty or damaged
+     * @param isCopy whether it is a complete copy that has yet to replace the current state
+     * @param damage why it cannot be opened; empty if it can
+     */
+    public record Stored(long term, long index, boolean isCopy, String damage) {}
+
+    /** Examines the state of a closed replica. @throws IOException for causes other than damage, such as a full disk or a newer format */
+    public Stored inspect() throws IOException {
+        boolean isCopy = Files.exists(ready);
+        Path state = isCopy ? ready : current;
+        Path pointer = state.resolve("CURRENT");
+        if (!Files.exists(pointer)) {
+            // RocksDB would create a new store, and delete the tables. Without tables, a crash has interrupted the
+            // creation.
+            boolean hasTables = Files.isDirectory(state)
+                    && SystemFiles.listOthers(state).stream()
+                            .anyMatch(file -> file.toString().endsWith(".sst"));
+            return new Stored(0, -1, isCopy, hasTables ? pointer + " is missing" : "");
+        }
+        String manifest = Files.readString(pointer, StandardCharsets.ISO_8859_1).strip();
+        if (manifest.matches("MANIFEST-\\d+") && !Files.exists(state.resolve(manifest))) {
+            return new Stored(0, -1, isCopy, state.resolve(manifest) + " is missing");
+        }
+        try {
+            GroupStore.Position position = positionOf(state);
+            return new Stored(position.term(), position.index(), isCopy, "");
+        } catch (IOException e) {
+            if (RocksKeyValueStore.isCorruption(e)) {
+                return new Stored(0, -1, isCopy, "its state is damaged or lacks a file: " + e.getMessage());
+            }
+            throw e;
+        }
+    }
+
+    /** Moves the state of a closed replica into a directory, so that the replica opens with an empty one. */
+    public void moveTo(Path directory) throws IOException {
+        for (Path state : List.of(current, ready)) {
+            if (Files.exists(state)) {
+                DurableFiles.move(state, directory.resolve(state.getFileName()));
+            }
         }
     }
 

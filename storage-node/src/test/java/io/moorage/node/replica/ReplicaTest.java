@@ -8,10 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
-import io.moorage.node.encryption.NodeKeys;
-import io.moorage.node.extent.Disk;
-import io.moorage.node.extent.ExtentStore;
-import io.moorage.node.kv.CachedKeyValueStore.ValueCache;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
@@ -22,11 +18,8 @@ import io.moorage.protocol.v1.ReplicaState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinPool;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -44,26 +37,7 @@ class ReplicaTest {
 
     @BeforeEach
     void open() throws Exception {
-        Executor here = Runnable::run;
-        replica = new Replica(
-                new UUID(0, 1),
-                directory,
-                new ReplicaResources(
-                        rocks,
-                        new ValueCache(1 << 20),
-                        ExtentStore.Options.DEFAULT,
-                        InstantSource.system(),
-                        here,
-                        here,
-                        here,
-                        Disk.SYSTEM,
-                        ForkJoinPool.commonPool(),
-                        here,
-                        peers,
-                        new NodeKeys(group -> directory),
-                        new DownloadPool(here, () -> true, System::nanoTime),
-                        "node.1"),
-                List::of);
+        replica = new Replica(new UUID(0, 1), directory, TestReplicaResources.of(rocks, peers, directory), List::of);
         replica.open();
     }
 

@@ -42,6 +42,14 @@ public final class LockedLogs {
         return locked;
     }
 
+    /** Moves the log of a replica away that must stay closed, if it has one. */
+    public void hide(UUID group) throws IOException {
+        Path log = logs.resolve(group.toString());
+        if (Files.exists(log)) {
+            DurableFiles.move(log, hidden.resolve(group.toString()));
+        }
+    }
+
     /** Moves the logs back, also those of a start that crashed. */
     public void restore() throws IOException {
         for (Path log : LogInspection.list(hidden)) {

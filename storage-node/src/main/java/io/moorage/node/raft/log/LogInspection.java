@@ -1,7 +1,10 @@
 package io.moorage.node.raft.log;
 
 import io.moorage.node.disk.DurableFiles;
+import io.moorage.node.disk.StorageDirectory;
+import io.moorage.node.replica.StateDirectory;
 import io.moorage.protocol.SystemFiles;
+import io.moorage.protocol.v1.Member;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,19 +13,27 @@ import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the logs of all groups before Ratis opens them, because Ratis 3.3 refuses to start if a single entry has a wrong checksum
- * ({@code docs/upstream/ratis-torn-log-tail.md}). There are two outcomes ({@code docs/decisions/0007}):
+ * Checks the files of all replicas before Ratis opens them. Ratis 3.3 refuses to start if a single entry has a wrong checksum
+ * ({@code docs/upstream/ratis-torn-log-tail.md}), and takes a log that lacks files for a short one. There are three outcomes
+ * ({@code docs/decisions/0007}):
  *
  * <ul>
  *   <li>A <b>torn</b> last write was never acknowledged. It is cut off, and the log is used.
- *   <li>A log that is <b>damaged</b>, or ends before the applied index or before the end recorded at the last orderly stop, lacks
- *       entries that this member has acknowledged. It is quarantined: renamed to {@code {group}.damaged}. The node starts without
- *       this replica, which has to be rebuilt as after the loss of a disk.
+ *   <li>A replica with a <b>damaged, missing or older</b> part ({@link ReplicaFiles}) lacks entries that this member has acknowledged. Its
+ *       log is quarantined: renamed to {@code {group}.damaged}. The node starts without this replica, which has to be rebuilt as after
+ *       the loss of a disk.
+ *   <li>If that replica is its group's <b>only copy</b>, nothing can rebuild it. It stays closed and unchanged until its files are
+ *       restored, or the owner creates the file {@code accept-loss}, which holds for one start.
  * </ul>
  */
 public final class LogInspection {
@@ -32,46 +43,104 @@ public final class LogInspection {
 
     static final String QUARANTINED = ".damaged";
     private static final String OPEN_SEGMENT = "log_inprogress_";
+    private static final Pattern GROUP = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
-    /** Returns the index up to which a group's state is durable; -1 if there is no state. */
-    public interface AppliedIndex {
-        long of(UUID group) throws IOException;
-    }
+    /** What is wrong with a replica. @param isOnlyCopy whether it cannot be rebuilt, and must not be quarantined */
+    public record Problem(String reason, boolean isOnlyCopy) {}
 
+    private final StorageDirectory directory;
     private final Path logs;
-    private final AppliedIndex appliedIndex;
+    private final Function<UUID, StateDirectory> states;
+    private final Member self;
+    private final boolean isAlone;
+    private final Path acceptLoss;
+    /** Groups whose loss the owner has accepted, until they are checked. A locked one is checked long after the start. */
+    private final Set<UUID> accepted = ConcurrentHashMap.newKeySet();
 
-    /** @param logs directory with one directory per group */
-    public LogInspection(Path logs, AppliedIndex appliedIndex) {
-        this.logs = logs;
-        this.appliedIndex = appliedIndex;
+    /** @param isAlone whether the node can have no peers */
+    public LogInspection(
+            StorageDirectory directory, Function<UUID, StateDirectory> states, Member self, boolean isAlone) {
+        this.directory = directory;
+        this.logs = directory.raft();
+        this.states = states;
+        this.self = self;
+        this.isAlone = isAlone;
+        this.acceptLoss = directory.root().resolve("accept-loss");
     }
 
-    /** Checks all logs. Returns the groups whose logs are quarantined, now or since an earlier start, with the reason. */
-    public Map<UUID, String> run() throws IOException {
-        Map<UUID, String> damaged = new HashMap<>();
-        for (Path directory : list(logs)) {
-            String name = directory.getFileName().toString();
+    /**
+     * Finds the replicas that have lost the directory of their log. To be called before {@link #run}, while the logs of locked replicas
+     * are in their place. Returns those that are only copies; the others get an empty quarantine, or an empty log if the loss is accepted.
+     */
+    public Map<UUID, Problem> findMissingLogs() throws IOException {
+        Map<UUID, Problem> problems = new HashMap<>();
+        for (UUID group : groupsIn(directory.root().resolve("groups"))) {
+            Path log = logs.resolve(group.toString());
+            if (Files.isDirectory(log.resolve("current")) || Files.exists(quarantinePath(group))) {
+                continue;
+            }
+            // Without either record, this is what a crash left of a replica that was being created or removed.
+            boolean hadLog = LogFloors.read(directory, group).isPresent() || Files.exists(logs.resolve(group + END));
+            if (!hadLog || list(directory.group(group)).stream().noneMatch(Files::isDirectory)) {
+                continue;
+            }
+            String reason = "its log in " + log + " is missing";
+            if (!isOnlyCopy(group)) {
+                LOG.error("group {}: {}; the replica has to be rebuilt", group, reason);
+                Files.createDirectories(log);
+                quarantine(group);
+            } else if (Files.exists(acceptLoss)) {
+                Files.createDirectories(log.resolve("current"));
+            } else {
+                problems.put(group, ofOnlyCopy(reason));
+            }
+        }
+        if (Files.exists(acceptLoss)) {
+            accepted.addAll(groupsIn(logs));
+        }
+        return problems;
+    }
+
+    private static List<UUID> groupsIn(Path parent) throws IOException {
+        return list(parent).stream()
+                .filter(Files::isDirectory)
+                .map(entry -> entry.getFileName().toString())
+                .filter(GROUP.asMatchPredicate())
+                .map(UUID::fromString)
+                .toList();
+    }
+
+    /** Checks all logs. Returns the only copies that cannot open, and the groups whose logs are quarantined, now or since an earlier start. */
+    public Map<UUID, Problem> run() throws IOException {
+        Map<UUID, Problem> problems = new HashMap<>();
+        for (Path log : list(logs)) {
+            String name = log.getFileName().toString();
             if (name.endsWith(QUARANTINED)) {
                 UUID group = UUID.fromString(name.substring(0, name.length() - QUARANTINED.length()));
                 if (Files.isDirectory(logs.resolve(group.toString()))) {
                     // The replica was rebuilt, and a crash came before the old log was deleted.
-                    DurableFiles.deleteTree(directory);
+                    DurableFiles.deleteTree(log);
                 } else {
-                    damaged.put(group, reason(directory));
+                    problems.put(group, new Problem(reason(log), false));
                 }
-            } else if (Files.isDirectory(directory.resolve("current"))) {
+            } else if (Files.isDirectory(log.resolve("current"))) {
                 UUID group = UUID.fromString(name);
-                String problem = inspect(group, directory);
-                if (!problem.isEmpty()) {
-                    Path quarantine = quarantinePath(group);
-                    LOG.error("group {}: {}; moving the log to {}", group, problem, quarantine);
-                    Files.move(directory, quarantine, StandardCopyOption.ATOMIC_MOVE);
-                    damaged.put(group, reason(quarantine));
+                Optional<Problem> problem = inspect(group);
+                if (problem.isPresent() && !problem.get().isOnlyCopy()) {
+                    LOG.error(
+                            "group {}: {}; moving the log to {}",
+                            group,
+                            problem.get().reason(),
+                            quarantinePath(group));
+                    problem = Optional.of(new Problem(reason(quarantine(group)), false));
                 }
+                problem.ifPresent(found -> problems.put(group, found));
             }
         }
-        return damaged;
+        if (Files.exists(acceptLoss)) {
+            DurableFiles.delete(acceptLoss);
+        }
+        return problems;
     }
 
     private static String reason(Path quarantine) {
@@ -88,6 +157,7 @@ public final class LogInspection {
             Files.move(log, quarantine, StandardCopyOption.ATOMIC_MOVE);
         }
         forgetEnd(logs, group);
+        LogFloors.forget(directory, group);
         return quarantine;
     }
 
@@ -100,54 +170,43 @@ public final class LogInspection {
         return logs.resolve(group + QUARANTINED);
     }
 
-    /** Checks a log that {@link #run} did not see, and cuts off a torn write. Returns what is wrong with it; empty if it can be used. */
-    public String inspect(UUID group) throws IOException {
-        return inspect(group, logs.resolve(group.toString()));
+    /** Checks a closed replica, and cuts off a torn write. Returns what is wrong with it; empty if it can be used. */
+    public Optional<Problem> inspect(UUID group) throws IOException {
+        boolean isAccepted = accepted.remove(group);
+        boolean isOnlyCopy = isOnlyCopy(group);
+        ReplicaFiles files = new ReplicaFiles(directory, group, states.apply(group));
+        String reason = files.findProblem(readEnd(group), isOnlyCopy);
+        if (reason.isEmpty()) {
+            files.tidy();
+        } else if (isOnlyCopy && isAccepted) {
+            LOG.warn("group {}: {}; the loss was accepted with {}", group, reason, acceptLoss);
+            files.salvage(self);
+        } else {
+            return Optional.of(isOnlyCopy ? ofOnlyCopy(reason) : new Problem(reason, false));
+        }
+        forgetEnd(logs, group);
+        return Optional.empty();
     }
 
-    /** Checks a log and cuts off a torn write. Returns what is wrong with it; empty if it can be used. */
-    private String inspect(UUID group, Path log) throws IOException {
-        long recordedEnd = takeEnd(group);
-        for (Path segment : list(log.resolve("current"))) {
-            String problem = inspectSegment(group, segment, recordedEnd);
-            if (!problem.isEmpty()) {
-                return problem;
-            }
+    private boolean isOnlyCopy(UUID group) throws IOException {
+        if (isAlone) {
+            return true;
         }
-        return "";
+        List<Member> members = LogDirectory.readMembers(logs.resolve(group.toString()));
+        return members.isEmpty()
+                ? LogFloors.read(directory, group)
+                        .filter(LogFloors.Floor::isOnlyCopy)
+                        .isPresent()
+                : members.size() == 1 && members.get(0).getNodeId().equals(self.getNodeId());
     }
 
-    private String inspectSegment(UUID group, Path file, long recordedEnd) throws IOException {
-        String name = file.getFileName().toString();
-        boolean isOpen = name.startsWith(OPEN_SEGMENT);
-        if (!isOpen && !name.matches("log_\\d+-\\d+")) {
-            return "";
-        }
-        LogSegment.Finding finding = LogSegment.check(file);
-        boolean isTorn = finding.state() == LogSegment.State.TORN;
-        if (isOpen) {
-            long last = lastIndex(name, finding);
-            // Opening the state takes time, so it is only asked if entries may be missing.
-            boolean mayLackEntries = isTorn || finding.goodEntries() == 0;
-            long needed = mayLackEntries ? Math.max(recordedEnd, appliedIndex.of(group)) : recordedEnd;
-            if (needed > last) {
-                String end = finding.goodEntries() == 0 ? " has no entries" : " ends with entry " + last;
-                return file + end + ", but this member had entry " + needed;
-            }
-        }
-        if (finding.state() == LogSegment.State.WHOLE) {
-            return "";
-        }
-        if (isOpen && isTorn) {
-            LOG.warn(
-                    "{}: a crash cut off the last write; truncating the log after {} entries, to {} bytes",
-                    file,
-                    finding.goodEntries(),
-                    finding.goodBytes());
-            LogSegment.truncate(file, finding);
-            return "";
-        }
-        return file + " is damaged at byte " + finding.goodBytes() + ", after " + finding.goodEntries() + " entries";
+    private Problem ofOnlyCopy(String reason) {
+        return new Problem(
+                "its only copy is incomplete: " + reason
+                        + ". Put a complete copy of the directory in its place. Or, to go on"
+                        + " without what is missing, keep a copy of this one, run `touch " + acceptLoss
+                        + "`, and start again",
+                true);
     }
 
     private static long lastIndex(String openSegment, LogSegment.Finding finding) {
@@ -179,16 +238,15 @@ public final class LogInspection {
     }
 
     /**
-     * Reads and deletes the recorded end of a log; -1 if there is none. It is valid only until the log is opened, as a new leader may
+     * Reads the recorded end of a log; -1 if there is none. It is valid only until the log is opened, as a new leader may
      * truncate entries that were not committed.
      */
-    private long takeEnd(UUID group) throws IOException {
+    private long readEnd(UUID group) throws IOException {
         Path file = logs.resolve(group + END);
         if (!Files.exists(file)) {
             return -1;
         }
         String text = Files.readString(file);
-        Files.delete(file);
         return text.matches("\\d{1,18}") ? Long.parseLong(text) : -1;
     }
 

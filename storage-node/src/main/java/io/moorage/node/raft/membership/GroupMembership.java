@@ -7,6 +7,7 @@ import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.group.ReplicaStatus;
 import io.moorage.node.raft.log.LogDirectory;
+import io.moorage.node.raft.log.LogFloors;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.raft.ratis.ReplayGuard;
 import io.moorage.node.replica.Replica;
@@ -167,6 +168,7 @@ public final class GroupMembership {
         if (isAlive && current.size() > 1 && contains(current, groups.nodeId())) {
             throw unsafe("this node is a voting member of group " + group + "; remove it from the members first");
         }
+        LogFloors.forget(directory, group);
         RaftClientReply reply = client.removeGroup(group, true);
         if (!reply.isSuccess()) {
             throw CallException.refused(

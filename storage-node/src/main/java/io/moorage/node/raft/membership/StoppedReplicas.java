@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -80,13 +81,17 @@ public final class StoppedReplicas {
     private final LogInspection inspection;
     private final Map<UUID, Stopped> stopped = new ConcurrentHashMap<>();
 
-    /** @param damaged groups whose logs {@code inspection} has quarantined, with the reason */
+    /** @param problems of the replicas that {@code inspection} has kept from opening */
     public StoppedReplicas(
-            RatisClient client, LocalGroups groups, LogInspection inspection, Map<UUID, String> damaged) {
+            RatisClient client,
+            LocalGroups groups,
+            LogInspection inspection,
+            Map<UUID, LogInspection.Problem> problems) {
         this.client = client;
         this.groups = groups;
         this.inspection = inspection;
-        damaged.forEach((group, reason) -> stopped.put(group, Stopped.now(Cause.DAMAGED, reason)));
+        problems.forEach((group, problem) ->
+                stopped.put(group, Stopped.now(problem.isOnlyCopy() ? Cause.FAILED : Cause.DAMAGED, problem.reason())));
     }
 
     public Map<UUID, Status> status() {
@@ -161,11 +166,14 @@ public final class StoppedReplicas {
             return;
         }
         try {
-            String problem = inspection.inspect(group);
+            Optional<LogInspection.Problem> problem = inspection.inspect(group);
             if (problem.isEmpty()) {
                 open(group);
+            } else if (problem.get().isOnlyCopy()) {
+                LOG.error("group {}: {}", group, problem.get().reason());
+                stopped.put(group, Stopped.now(Cause.FAILED, problem.get().reason()));
             } else {
-                stopDamaged(group, problem);
+                stopDamaged(group, problem.get().reason());
             }
         } catch (IOException | RuntimeException e) {
             LOG.error("group {}: cannot open this node's replica", group, e);
@@ -204,6 +212,11 @@ public final class StoppedReplicas {
                 return;
             }
             try {
+                // The full disk may have cut off a write.
+                Optional<LogInspection.Problem> problem = inspection.inspect(group);
+                if (problem.isPresent()) {
+                    throw new IOException(problem.get().reason());
+                }
                 open(group);
             } catch (IOException | RuntimeException e) {
                 LOG.warn("group {}: cannot open the stopped replica yet: {}", group, e.toString());

@@ -1,0 +1,182 @@
+package io.moorage.node.raft.log;
+
+import io.moorage.node.disk.DurableFiles;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The segment files of a closed log, and the chain of them that continues a state without a gap. */
+@NullMarked
+final class LogFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(LogFiles.class);
+    private static final Pattern NAME = Pattern.compile("log_(?:inprogress_(\\d{1,18})|(\\d{1,18})-(\\d{1,18}))");
+    private static final long OPEN = -1;
+
+    /** @param namedLast the last index according to the file's name, or {@link #OPEN} */
+    private record Segment(Path file, long first, long namedLast, LogSegment.Finding finding) {
+        /** Index of the last valid entry. */
+        long last() {
+            return first + finding.goodEntries() - 1;
+        }
+
+        boolean isOpen() {
+            return namedLast == OPEN;
+        }
+
+        boolean isTornTail() {
+            return isOpen() && finding.state() == LogSegment.State.TORN;
+        }
+    }
+
+    private final Path current;
+    /** By first index, the longest first. */
+    private final List<Segment> segments = new ArrayList<>();
+
+    /** Reads all segments, and verifies their checksums. @param log directory of a group's log */
+    LogFiles(Path log) throws IOException {
+        current = log.resolve("current");
+        for (Path file : LogInspection.list(current)) {
+            Matcher name = NAME.matcher(file.getFileName().toString());
+            if (name.matches()) {
+                boolean isOpen = name.group(1) != null;
+                segments.add(new Segment(
+                        file,
+                        Long.parseLong(name.group(isOpen ? 1 : 2)),
+                        isOpen ? OPEN : Long.parseLong(name.group(3)),
+                        LogSegment.check(file)));
+            }
+        }
+        segments.sort(Comparator.comparingLong(Segment::first).thenComparingLong(segment -> -segment.last()));
+    }
+
+    boolean isEmpty() {
+        return segments.isEmpty();
+    }
+
+    /** Index of the last valid entry; -1 without segments. */
+    long end() {
+        return segments.stream().mapToLong(Segment::last).max().orElse(-1);
+    }
+
+    /** Whether the open segment is torn or has no entries. */
+    boolean hasDoubtfulEnd() {
+        return segments.stream()
+                .anyMatch(segment -> segment.isTornTail()
+                        || (segment.isOpen() && segment.finding().goodEntries() == 0));
+    }
+
+    /** The highest term of any entry; 0 if there is none. Ratis begins a segment with each term. */
+    long lastTerm() throws IOException {
+        long term = 0;
+        for (Segment segment : segments) {
+            if (segment.finding().goodEntries() > 0) {
+                try (InputStream in = new BufferedInputStream(Files.newInputStream(segment.file()))) {
+                    in.skipNBytes(LogSegment.HEADER.length);
+                    term = Math.max(term, LogEntryProto.parseDelimitedFrom(in).getTerm());
+                }
+            }
+        }
+        return term;
+    }
+
+    /** Describes the first damaged segment, overlap, or gap that the state does not cover; empty if there is none. */
+    String findProblem(long appliedIndex) {
+        long end = -1;
+        boolean hasEnded = false;
+        for (Segment segment : segments) {
+            LogSegment.Finding finding = segment.finding();
+            if (finding.state() != LogSegment.State.WHOLE && !segment.isTornTail()) {
+                return segment.file() + " is damaged at byte " + finding.goodBytes() + ", after "
+                        + finding.goodEntries() + " entries";
+            }
+            if (!segment.isOpen() && segment.last() < segment.namedLast()) {
+                return segment.file() + " is incomplete: it ends with entry " + segment.last();
+            }
+            long missing = Math.max(end, appliedIndex) + 1;
+            if (segment.first() > missing) {
+                return "entries " + missing + " to " + (segment.first() - 1) + " are missing: they are neither in "
+                        + current + " nor in the state, which "
+                        + (appliedIndex < 0 ? "is missing or empty" : "ends with entry " + appliedIndex);
+            }
+            if (segment.first() <= end || hasEnded) {
+                return current + " mixes files of different times, such as "
+                        + segment.file().getFileName();
+            }
+            end = segment.last();
+            hasEnded = segment.isOpen();
+        }
+        return "";
+    }
+
+    /** Returns the consecutive segments that continue the state; none if they end before it. */
+    private List<Segment> chain(long appliedIndex) {
+        List<Segment> chain = new ArrayList<>();
+        long end = -1;
+        for (Segment segment : segments) {
+            if (segment.first() > end + 1 && segment.first() <= appliedIndex + 1) {
+                chain.clear();
+            } else if (segment.first() != end + 1) {
+                continue;
+            }
+            chain.add(segment);
+            end = segment.last();
+        }
+        return end < appliedIndex ? List.of() : chain;
+    }
+
+    /**
+     * Finishes what a crash interrupted in a log without problems: cuts off a torn write, and deletes segments that a state transfer or a
+     * purge has left. The state has all their entries, and Ratis cannot continue them.
+     */
+    void tidy(long appliedIndex) throws IOException {
+        List<Segment> chain = chain(appliedIndex);
+        for (Segment segment : segments) {
+            if (!chain.contains(segment)) {
+                LOG.info("{}: deleting it, as the state has all entries up to {}", segment.file(), appliedIndex);
+                DurableFiles.delete(segment.file());
+            } else if (segment.isTornTail()) {
+                LOG.warn(
+                        "{}: a crash cut off the last write; truncating the log after {} entries, to {} bytes",
+                        segment.file(),
+                        segment.finding().goodEntries(),
+                        segment.finding().goodBytes());
+                LogSegment.truncate(segment.file(), segment.finding());
+            }
+        }
+    }
+
+    /**
+     * Keeps only the valid entries that continue the state. Returns the index of the last entry in log or state.
+     *
+     * @param aside directory that gets the other segments, and the originals of those that are shortened
+     */
+    long salvage(long appliedIndex, Path aside) throws IOException {
+        List<Segment> chain = chain(appliedIndex);
+        long end = appliedIndex;
+        for (Segment segment : segments) {
+            Path original = aside.resolve(segment.file().getFileName());
+            if (!chain.contains(segment) || segment.finding().goodEntries() == 0) {
+                DurableFiles.move(segment.file(), original);
+                continue;
+            }
+            if (segment.finding().state() != LogSegment.State.WHOLE) {
+                Files.copy(segment.file(), original);
+                LogSegment.truncate(segment.file(), segment.finding());
+            }
+            end = segment.last();
+            DurableFiles.move(segment.file(), current.resolve("log_" + segment.first() + "-" + end));
+        }
+        return end;
+    }
+}

@@ -1,0 +1,124 @@
+package io.moorage.node.raft.log;
+
+import io.moorage.node.disk.DurableFiles;
+import io.moorage.node.disk.StorageDirectory;
+import io.moorage.node.raft.log.LogFloors.Floor;
+import io.moorage.node.replica.StateDirectory;
+import io.moorage.protocol.v1.Member;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Compares the parts of a closed replica: log, state, term and floor. {@link LogInspection} decides what follows from a mismatch. */
+@NullMarked
+final class ReplicaFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaFiles.class);
+    private static final Pattern TERM = Pattern.compile("^term=(\\d{1,18})$", Pattern.MULTILINE);
+
+    private final StorageDirectory directory;
+    private final UUID group;
+    private final Path log;
+    /** Ratis' file with the current term and vote. */
+    private final Path termFile;
+
+    private final LogFiles segments;
+    private final StateDirectory stateDirectory;
+    private final StateDirectory.Stored state;
+    private final boolean hasDataDirectory;
+
+    ReplicaFiles(StorageDirectory directory, UUID group, StateDirectory stateDirectory) throws IOException {
+        this.directory = directory;
+        this.group = group;
+        this.log = directory.raft().resolve(group.toString());
+        this.termFile = log.resolve("current").resolve("raft-meta");
+        this.segments = new LogFiles(log);
+        this.hasDataDirectory = Files.isDirectory(directory.group(group));
+        this.stateDirectory = stateDirectory;
+        this.state = stateDirectory.inspect();
+    }
+
+    /**
+     * Describes what is missing or damaged; empty if the replica can open after {@link #tidy}.
+     *
+     * @param recordedEnd last log index at an orderly stop; -1 if there was none
+     */
+    String findProblem(long recordedEnd, boolean isOnlyCopy) throws IOException {
+        if (!state.damage().isEmpty()) {
+            return state.damage();
+        }
+        if (!hasDataDirectory && segments.end() >= 0) {
+            return directory.group(group) + " is missing";
+        }
+        String problem = segments.findProblem(state.index());
+        if (!problem.isEmpty()) {
+            return problem;
+        }
+        long needed = Math.max(recordedEnd, neededEnd(isOnlyCopy));
+        if (segments.end() < needed) {
+            return "entries " + (segments.end() + 1) + " to " + needed + " are missing from the log in " + log;
+        }
+        if (!Files.exists(termFile) && (!segments.isEmpty() || state.index() >= 0)) {
+            return termFile + " is missing";
+        }
+        if (isOnlyCopy && storedTerm() < segments.lastTerm()) {
+            return termFile + " is older than the log";
+        }
+        return isOnlyCopy && segments.isEmpty() && state.index() >= 0 && storedTerm() < state.term()
+                ? "the log in " + log + " is older than the state"
+                : "";
+    }
+
+    private long neededEnd(boolean isOnlyCopy) throws IOException {
+        long floor = LogFloors.read(directory, group).map(Floor::index).orElse(-1L);
+        if (segments.isEmpty()) {
+            // A state transfer or a rewrite purges the whole log.
+            return floor > state.index() ? floor : -1;
+        }
+        // Only a state from another member can be ahead of the log.
+        boolean isOwnState = !state.isCopy() && (isOnlyCopy || segments.hasDoubtfulEnd());
+        return isOwnState ? Math.max(floor, state.index()) : floor;
+    }
+
+    private long storedTerm() throws IOException {
+        Matcher term =
+                TERM.matcher(Files.exists(termFile) ? Files.readString(termFile, StandardCharsets.ISO_8859_1) : "");
+        return term.find() ? Long.parseLong(term.group(1)) : 0;
+    }
+
+    /** See {@link LogFiles#tidy}. */
+    void tidy() throws IOException {
+        if (state.isCopy()) {
+            // The copy must be durable before the log that it replaces is deleted.
+            DurableFiles.sync(directory.group(group));
+        }
+        segments.tidy(state.index());
+    }
+
+    /**
+     * Makes a group's only replica usable with what is left of it. Deletes no file that has data: those that do not fit go to
+     * {@code lost/}. Can be repeated after a crash.
+     */
+    void salvage(Member self) throws IOException {
+        Path lost = Files.createDirectories(directory.root().resolve("lost"));
+        Path aside = Files.createTempDirectory(lost, group + "-");
+        long term = Math.max(storedTerm(), Math.max(state.term(), segments.lastTerm()));
+        DurableFiles.write(termFile, "term=" + term + "\nvotedFor=\n");
+        Files.createDirectories(directory.group(group));
+        if (!state.damage().isEmpty()) {
+            stateDirectory.moveTo(aside);
+        }
+        long end = segments.salvage(state.index(), aside);
+        // As in a recovery: the stored membership may be missing, or be that of a lost entry.
+        LogDirectory.writeMembers(log, end + 1, List.of(self));
+        LogFloors.forget(directory, group);
+        LOG.warn("group {}: continuing after log entry {}; files that do not fit are in {}", group, end, aside);
+    }
+}
