@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeStore;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
@@ -60,15 +61,31 @@ class TornWriteTest {
 
     @Test
     void replicaThatLostTheSyncedEndOfItsFilesIsRebuilt() throws Exception {
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> DiskDamage.find(cluster.directory(1), "log-floor"::equals)
+                                .size()
+                        == 3);
         cluster.stop(1);
-        for (Path log : files(1, DiskDamage.OPEN_LOGS)) {
+        List<Path> logs = files(1, DiskDamage.OPEN_LOGS);
+        for (Path log : logs) {
             cutOff(log, 7);
         }
+        // One other group loses its whole log, and the record of its end.
+        Path lost = logs.stream()
+                .map(log -> log.getParent().getParent())
+                .filter(log -> !log.endsWith(volume.volume().group().toString()))
+                .findFirst()
+                .orElseThrow();
+        DiskDamage.deleteTree(lost);
+        Files.delete(Path.of(lost + ".end"));
         for (Path file : files(1, DiskDamage.EXTENTS)) {
             cutOff(file, 30);
         }
         cluster.start(1);
-        // The lost entries had been acknowledged, so this replica must not vote again.
+        // The lost entries had been acknowledged, so these replicas must not vote again.
+        assertThat(cluster.replica(1, GroupId.parse(lost.getFileName().toString())))
+                .map(ReplicaInfo::getState)
+                .contains(ReplicaState.REPLICA_STATE_DAMAGED);
         awaitRebuilt(1);
         assertComplete(1);
     }
@@ -125,10 +142,12 @@ class TornWriteTest {
                 .contains(ReplicaState.REPLICA_STATE_DAMAGED);
         try (Healer healer = new Healer(cluster.client())) {
             await().atMost(Duration.ofSeconds(90))
-                    .until(() -> cluster.replica(node, volume.volume().group())
-                            .filter(replica -> replica.getState() == ReplicaState.REPLICA_STATE_READY)
-                            .filter(replica -> replica.getMembersCount() == 3)
-                            .isPresent());
+                    .until(() -> cluster.client().admin().describe(Duration.ofSeconds(2)).stream()
+                                    .flatMap(report -> report.replicas().stream())
+                                    .filter(replica -> replica.getState() == ReplicaState.REPLICA_STATE_READY)
+                                    .filter(replica -> replica.getMembersCount() == 3)
+                                    .count()
+                            == 3 * 3);
         }
     }
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.NullMarked;
 public final class TestReplicaResources {
     private TestReplicaResources() {}
 
-    /** @param keys directory of the replica's keys */
+    /** Returns resources that store the replica's keys in {@code keys}. */
     public static ReplicaResources of(RocksResources rocks, PeerClient peers, Path keys) {
         Executor here = Runnable::run;
         return new ReplicaResources(

@@ -43,7 +43,7 @@ final class LogFiles {
     /** By first index, the longest first. */
     private final List<Segment> segments = new ArrayList<>();
 
-    /** Reads all segments, and verifies their checksums. @param log directory of a group's log */
+    /** Reads all segments in the directory of a group's log, and verifies their checksums. */
     LogFiles(Path log) throws IOException {
         current = log.resolve("current");
         for (Path file : LogInspection.list(current)) {
