@@ -118,7 +118,10 @@ public final class LocalKubernetes implements AutoCloseable {
     /** Serves the API on a port of 127.0.0.1, and writes {@link Kubeconfig#FILE}. @param port 0 for any free port */
     public void listen(int port) throws IOException {
         ServerIdentity identity = ServerIdentity.open(home(directory));
-        server = KubernetesServer.start(api, identity, port);
+        // The call can be repeated if the file could not be written.
+        if (server == null) {
+            server = KubernetesServer.start(api, identity, port);
+        }
         new Kubeconfig(server.url(), identity.certificateAuthority(), identity.token())
                 .write(directory.resolve(Kubeconfig.FILE));
     }

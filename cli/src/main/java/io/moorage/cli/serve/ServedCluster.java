@@ -36,6 +36,7 @@ import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Role;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -75,6 +76,7 @@ public final class ServedCluster {
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
     private static final long POLL_INTERVAL_MS = 10;
     private static final long BACKGROUND_DELAY_MS = 1000;
+    private static final long FULL_DISK_RETRY_MS = 2000;
 
     /** Container runtimes kill a process 10 s after SIGTERM. */
     private static final long STOP_TIMEOUT_MS = 4000;
@@ -277,10 +279,28 @@ public final class ServedCluster {
             startOperator();
         }
         if (settings.kubernetesPort().isPresent()) {
-            kubernetes.listen(settings.kubernetesPort().getAsInt());
+            listenWhenThereIsSpace(settings.kubernetesPort().getAsInt());
         }
         join(mover);
         join(operator);
+    }
+
+    /** The server is ready by now, so a disk that is too full for the kubeconfig must not end it. */
+    private void listenWhenThereIsSpace(int port) throws IOException, InterruptedException {
+        for (boolean isFirst = true; ; isFirst = false) {
+            try {
+                kubernetes.listen(port);
+                return;
+            } catch (IOException | UncheckedIOException e) {
+                if (!Disk.isFull(e)) {
+                    throw e;
+                }
+                if (isFirst) {
+                    log().warn("the disk is full; kubectl and `moorage backup` work when space is freed on it");
+                }
+                Thread.sleep(FULL_DISK_RETRY_MS);
+            }
+        }
     }
 
     private <T> void start(CompletableFuture<T> part, Callable<T> start) {
