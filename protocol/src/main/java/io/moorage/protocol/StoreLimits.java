@@ -34,6 +34,12 @@ public final class StoreLimits {
     /** The first store format in which a group applies default retention and encryption, all of the quota of entries, and shares of leases. */
     public static final int RULES_FORMAT = 15;
 
+    /** The first store format in which a group's time can go back. */
+    public static final int TIME_CORRECTION_FORMAT = 15;
+
+    /** Clocks that differ by no more than this agree. */
+    public static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
+
     /** Fits a bucket name and an S3 key of 1024 bytes, and the longer keys of uploads under way. */
     public static final int MAX_KEY_BYTES = 1280;
 
@@ -181,6 +187,11 @@ public final class StoreLimits {
     public static final int INLINE_IDS = 65_536;
 
     private StoreLimits() {}
+
+    /** Returns the default of storage.reserve-bytes: 1 GiB, at most an eighth of the disk. */
+    public static long defaultReserveBytes(long capacityBytes) {
+        return Math.min(1L << 30, capacityBytes / 8);
+    }
 
     /** Whether the extent whose id has this low half is inline. */
     public static boolean isInlineId(long low) {

@@ -122,6 +122,23 @@ class StripedGroupTest {
         assertThat(model.readableSlots()).isEqualTo(6);
     }
 
+    @Test
+    void recoveryDoesNotCountMembersThatAreStillRebuilding() {
+        Model model = new Model(new ErasureCode(2, 2), 4, 1);
+        model.isLeaderless = true;
+        model.nodes.get(2).isUp = false;
+        model.nodes.get(3).isUp = false;
+        assertThat(GroupRecovery.plan(model.snapshot(), model.id, Set.of("n2", "n3"))
+                        .losses())
+                .noneMatch(loss -> loss.contains("survive"));
+
+        model.nodes.get(1).shards = -1;
+        assertThat(GroupRecovery.plan(model.snapshot(), model.id, Set.of("n2", "n3"))
+                        .losses())
+                .anyMatch(loss ->
+                        loss.contains("reads need 2 shards and 1 survive") && loss.contains("still rebuilding"));
+    }
+
     private static final class Node {
         final String name;
         int incarnation;
@@ -153,6 +170,7 @@ class StripedGroupTest {
         final Set<String> draining = new HashSet<>();
         Redundancy redundancy = Redundancy.getDefaultInstance();
         String leader = "n0.0";
+        boolean isLeaderless;
 
         Model(ErasureCode code, int count, int seed) {
             this.code = code;
@@ -228,7 +246,14 @@ class StripedGroupTest {
                     node.shards = slotOf(node);
                 }
             }
-            plan().forEach(step -> {
+            List<MembershipStep> steps = plan();
+            boolean isSettled = readableSlots() == code.width()
+                    && members.size() == code.width()
+                    && members.stream().map(Members::nameOf).noneMatch(draining::contains);
+            if (steps.isEmpty() && !isSettled) {
+                assertThat(waitReason()).isPresent();
+            }
+            steps.forEach(step -> {
                 long before = readableSlots();
                 execute(step);
                 assertThat(readableSlots()).as("%s", step).isGreaterThanOrEqualTo(before);
@@ -240,13 +265,21 @@ class StripedGroupTest {
                 step();
             }
             assertThat(plan()).isEmpty();
+            assertThat(waitReason()).isEmpty();
+        }
+
+        MembershipPolicy policy() {
+            return new MembershipPolicy(group -> code.width(), Duration.ofMinutes(10), Set.of(), draining);
         }
 
         List<MembershipStep> plan() {
-            return new MembershipPlanner(
-                            new MembershipPolicy(group -> code.width(), Duration.ofMinutes(10), Set.of(), draining),
-                            snapshot())
-                    .plan();
+            return new MembershipPlanner(policy(), snapshot()).plan();
+        }
+
+        Optional<String> waitReason() {
+            ClusterSnapshot cluster = snapshot();
+            return new MembershipWaits(policy(), cluster)
+                    .reason(cluster.group(id).orElseThrow());
         }
 
         void execute(MembershipStep step) {
@@ -293,7 +326,7 @@ class StripedGroupTest {
             List<String> voters =
                     nodes.stream().filter(this::votes).map(Node::id).toList();
             leader = voters.contains(leader) ? leader : voters.get(0);
-            assertThat(voters.size()).isGreaterThan(members.size() / 2);
+            assertThat(voters.size() > members.size() / 2).isEqualTo(!isLeaderless);
             Map<String, Duration> silent = new HashMap<>();
             nodes.stream()
                     .filter(node -> !node.isUp && node.isSilent)
@@ -330,11 +363,13 @@ class StripedGroupTest {
             if (slotOf(node) >= 0) {
                 replica.setSlot(slotOf(node));
             }
-            return replica.setRole(node.id().equals(leader) ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
+            return replica.setRole(node.id().equals(leader) && !isLeaderless ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
                     .setLeaderNodeId(leader)
                     .setState(lacks ? ReplicaState.REPLICA_STATE_CATCHING_UP : ReplicaState.REPLICA_STATE_READY)
                     .setMissingExtents(lacks ? 1 : 0)
                     .setExtentOwners(1)
+                    // Four fifths of a disk.
+                    .setStoredBytes((4L << 30) / 5)
                     .setStoreFormat(StoreLimits.REDUNDANCY_FORMAT)
                     .setRedundancy(redundancy)
                     .build();

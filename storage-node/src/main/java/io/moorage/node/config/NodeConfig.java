@@ -2,6 +2,7 @@ package io.moorage.node.config;
 
 import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.InProcess;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.ConfigSource;
 import java.net.InetAddress;
@@ -43,7 +44,7 @@ public record NodeConfig(
     public record Storage(Path directory, long reserveBytes, int maxFormat) {
         /** The reserve of a disk: by default 1 GiB, or an eighth of the disk if that is less. */
         public long reserveBytesOf(long capacityBytes) {
-            return reserveBytes > 0 ? reserveBytes : Math.min(1024 * MIB, capacityBytes / 8);
+            return reserveBytes > 0 ? reserveBytes : StoreLimits.defaultReserveBytes(capacityBytes);
         }
     }
 
@@ -100,8 +101,11 @@ public record NodeConfig(
     public record Extents(
             long fileBytes, Duration readerGrace, Duration orphanGrace, Duration auditInterval, boolean directWrites) {}
 
-    /** @param bytesPerSecond read rate limit of a scrub */
-    public record Scrub(long bytesPerSecond) {}
+    /**
+     * @param bytesPerSecond read rate limit of a scrub
+     * @param interval longest time from the start of one scrub to that of the next; zero: only on request
+     */
+    public record Scrub(long bytesPerSecond, Duration interval) {}
 
     /**
      * @param file null: only the environment
@@ -156,7 +160,13 @@ public record NodeConfig(
                         settings.duration("extents.orphan-grace", Duration.ofHours(24), 0, Long.MAX_VALUE),
                         settings.duration("extents.audit-interval", Duration.ofMinutes(10), 100, Long.MAX_VALUE),
                         settings.flag("extents.direct-writes", true)),
-                new Scrub(settings.size("scrub.bytes-per-second", 32 * MIB, 64 * 1024, 64L * 1024 * MIB)));
+                new Scrub(
+                        settings.size("scrub.bytes-per-second", 32 * MIB, 64 * 1024, 64L * 1024 * MIB),
+                        settings.duration(
+                                "scrub.interval",
+                                Duration.ofDays(30),
+                                0,
+                                Duration.ofDays(3650).toMillis())));
     }
 
     private static String name(ConfigSource settings) {

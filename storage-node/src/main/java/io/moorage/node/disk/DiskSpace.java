@@ -69,7 +69,7 @@ public final class DiskSpace {
         }
     }
 
-    private long reserveBytes() {
+    public long reserveBytes() {
         return limits.reserveBytesOf(capacity.get());
     }
 

@@ -5,9 +5,11 @@ import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.extent.Disk;
 import io.moorage.node.raft.group.FormatUpgrade;
 import io.moorage.node.raft.group.LeaderWatch;
+import io.moorage.node.raft.group.LedGroup;
 import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.group.Proposer;
 import io.moorage.node.raft.group.ReplicaStatus;
+import io.moorage.node.raft.group.TimeCorrection;
 import io.moorage.node.raft.log.LockedLogs;
 import io.moorage.node.raft.log.LogDirectory;
 import io.moorage.node.raft.log.LogFloors;
@@ -31,6 +33,7 @@ import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.rpc.PeerClient.PreVote;
 import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.PreVoteRequest;
@@ -40,6 +43,7 @@ import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.Result;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -89,6 +93,9 @@ public final class RaftHost implements AutoCloseable {
     private final QuorumLossRecovery recovery;
     private final SupersessionCheck supersession;
     private final FormatUpgrade formatUpgrade;
+    private final TimeCorrection timeCorrection;
+    private final PeerClient peers;
+    private final InstantSource clock;
     private final LeaderWatch leaderWatch;
     private final PeerAddressWatch peerAddresses;
     private final boolean isInProcess;
@@ -146,6 +153,9 @@ public final class RaftHost implements AutoCloseable {
         }
         this.formatUpgrade =
                 new FormatUpgrade(groups, resources.peers(), config.storage().maxFormat());
+        this.peers = resources.peers();
+        this.clock = resources.clock();
+        this.timeCorrection = new TimeCorrection(clock, System::nanoTime);
         this.leaderWatch = new LeaderWatch(
                 groups::ids,
                 groups::division,
@@ -269,6 +279,18 @@ public final class RaftHost implements AutoCloseable {
 
     public LeaderWatch leaderWatch() {
         return leaderWatch;
+    }
+
+    /** This node's wall clock. */
+    public InstantSource clock() {
+        return clock;
+    }
+
+    /** See {@link TimeCorrection#run}. For a group that this node leads, and one thread at a time. */
+    public void correctTime(UUID group) {
+        if (replica(group).store().format() >= StoreLimits.TIME_CORRECTION_FORMAT) {
+            timeCorrection.run(new LedGroup(groups, peers, group));
+        }
     }
 
     public FormatUpgrade formatUpgrade() {
