@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
+import software.amazon.awssdk.services.s3.model.ServerSideEncryptionRule;
 
 /** What the pairs of {@link RulesTest} do not show: counts, bounds, changes of a rule, and what is older than a rule. */
 @ExtendWith(S3Fixture.class)
@@ -141,7 +142,10 @@ class RuleDetailsTest {
         create("detail-older");
         s3.deleteBucketOwnershipControls(delete -> delete.bucket(volume));
         assertStatus(admin.put(path("/files/f"), "old".getBytes(UTF_8)), 201);
-        encryptByDefault(true);
+        s3.putBucketEncryption(put -> put.bucket(volume)
+                .serverSideEncryptionConfiguration(all -> all.rules(ServerSideEncryptionRule.builder()
+                        .applyServerSideEncryptionByDefault(by -> by.sseAlgorithm("AES256"))
+                        .build())));
         assertStatus(admin.send("POST", path("/files/f?op=append"), "er"), 200);
         MountCalls mount = new MountCalls(S3Fixture.api(), TestUsers.ADMIN, volume, "");
         long id = mount.lookup(mount.open(), "f").getPosix().getFileId();
