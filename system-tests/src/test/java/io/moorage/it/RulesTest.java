@@ -178,7 +178,7 @@ class RulesTest {
     }
 
     private static String cell(Way way, VolumeRule rule) {
-        return table().get(way).get(rule.ordinal());
+        return table().get(way).get(List.of(VolumeRule.values()).indexOf(rule));
     }
 
     private static DynamicTest attempt(RuleScene scene, Way way, Way.Attempt attempt) {

@@ -113,6 +113,9 @@ class ClusterTlsTest {
         if (Set.of("GetKeys", "SetKeys").contains(method.getBareMethodName())) {
             return EnumSet.of(PeerRole.NODE, PeerRole.OPERATOR);
         }
+        if (Set.of("ListDoubtful", "ResolveDoubtful").contains(method.getBareMethodName())) {
+            return EnumSet.of(PeerRole.API, PeerRole.OPERATOR);
+        }
         if (method.equals(NodeServiceGrpc.getEraseReplicaMethod())) {
             return EnumSet.of(PeerRole.OPERATOR);
         }

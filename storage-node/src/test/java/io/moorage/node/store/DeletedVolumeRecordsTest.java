@@ -86,6 +86,7 @@ class DeletedVolumeRecordsTest {
             "FORMAT",
             "CLOSED",
             "REDUNDANCY",
+            "PEAK_TIME",
             "SWEEP",
             "END",
             "IMPORT",
