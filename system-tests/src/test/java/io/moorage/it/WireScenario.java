@@ -39,7 +39,10 @@ final class WireScenario {
             "attributes",
             "unreadableKeys",
             "diskId",
-            "ruleWarnings");
+            "ruleWarnings",
+            "keptVersions",
+            "verifiedAt",
+            "clockAheadMs");
 
     /** The body is a null node unless it is JSON. */
     record Exchange(String request, int status, String contentType, JsonNode body) {

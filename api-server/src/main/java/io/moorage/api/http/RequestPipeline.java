@@ -181,6 +181,9 @@ public final class RequestPipeline {
                     exchange,
                     frontEnd.rateLimited(Reasons.of(e)).header("Retry-After", Long.toString(e.retryAfterSeconds())));
         } catch (HttpError e) {
+            if (e.status() == 403 && !exchange.authorizer().principal().users().isEmpty()) {
+                exchange.discardShortBody();
+            }
             answer(exchange, e);
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_INTERNAL) {

@@ -2,6 +2,7 @@ package io.moorage.it.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -14,6 +15,7 @@ import io.moorage.it.TestUsers;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -84,6 +86,18 @@ class RateLimitsTest {
                                 + "\r\nContent-Length: 5000\r\n" + headers + "\r\n")
                         .getBytes(UTF_8));
         return socket;
+    }
+
+    @Test
+    void aRefusalWaitsForAShortBodySoThatTheConnectionStaysUsable() throws Exception {
+        try (Socket socket = beginUpload(S3Fixture.bob(), "/storage/volumes/of-another/files/a", "")) {
+            socket.setSoTimeout(200);
+            assertThatThrownBy(socket.getInputStream()::read).isInstanceOf(SocketTimeoutException.class);
+            socket.setSoTimeout(30_000);
+            socket.getOutputStream().write(new byte[5000]);
+            assertThat(new String(socket.getInputStream().readNBytes(12), UTF_8))
+                    .isEqualTo("HTTP/1.1 403");
+        }
     }
 
     @Test

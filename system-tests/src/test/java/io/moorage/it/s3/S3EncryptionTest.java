@@ -279,10 +279,9 @@ class S3EncryptionTest {
         assertThat(s3.getObjectAsBytes(b -> b.bucket("encrypted").key("y")).asByteArray())
                 .isEqualTo(data);
         put("with-key", data, KEY);
-        // An append cannot create an encrypted object.
-        assertThatThrownBy(() -> s3.putObject(
-                        b -> b.bucket("encrypted").key("new").writeOffsetBytes(0L), RequestBody.fromString("more")))
-                .matches(error("NotImplemented", 501));
+        s3.putObject(b -> b.bucket("encrypted").key("new").writeOffsetBytes(0L), RequestBody.fromString("more"));
+        assertThat(s3.headObject(b -> b.bucket("encrypted").key("new")).serverSideEncryption())
+                .isEqualTo(ServerSideEncryption.AES256);
         assertThatThrownBy(() -> s3.putBucketEncryption(b -> b.bucket("encrypted")
                         .serverSideEncryptionConfiguration(c -> c.rules(r -> r.applyServerSideEncryptionByDefault(
                                 d -> d.sseAlgorithm(ServerSideEncryption.AWS_KMS_DSSE))))))
