@@ -48,6 +48,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- For bench/seeds.sh. -->
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- For bench/fuzz.sh. No test loads it. -->
       <groupId>com.code-intelligence</groupId>
       <artifactId>jazzer</artifactId>
@@ -78,7 +84,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- bench/fuzz.sh reads it. -->
+            <!-- bench/fuzz.sh and bench/seeds.sh read it. -->
             <id>test-classpath</id>
             <phase>process-test-classes</phase>
             <goals>

@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
+import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
@@ -20,9 +21,11 @@ import io.moorage.crds.Volume;
 import io.moorage.localkubernetes.Kubeconfig;
 import io.moorage.localkubernetes.LocalKubernetes;
 import io.moorage.localkubernetes.controllers.PodRunner;
+import io.moorage.node.disk.DurableFiles;
 import io.moorage.operator.cluster.resources.ClusterResources;
 import io.moorage.operator.cluster.resources.UnappliableException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,26 +33,23 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.LongRange;
+import net.jqwik.api.lifecycle.AfterTry;
+import net.jqwik.api.lifecycle.BeforeTry;
 
-/**
- * Whatever the published schemas accept arrives whole through informers, by watch and by list. {@code -Dmoorage.seed=N} tries other
- * resources, and {@code -Dmoorage.scale=N} N times as many.
- */
+/** Whatever the published schemas accept arrives whole through informers, by watch and by list. */
 class GeneratedResourcesTest {
-    private static final long SEED = Long.getLong("moorage.seed", 1);
-    private static final int SCALE = Integer.getInteger("moorage.scale", 1);
     private static final String NAMESPACE = "default";
 
-    private static LocalKubernetes kubernetes;
-    private static KubernetesClient client;
+    private Path directory;
+    private LocalKubernetes kubernetes;
+    private KubernetesClient client;
 
-    @BeforeAll
-    static void start(@TempDir Path directory) throws IOException {
+    @BeforeTry
+    void start() throws IOException {
+        directory = Files.createTempDirectory("moorage-resources");
         kubernetes = LocalKubernetes.start(directory, 0, (api, claims, wakeUp) -> new NoPods());
         Config config = new ConfigBuilder(
                         Config.fromKubeconfig(directory.resolve(Kubeconfig.FILE).toFile()))
@@ -60,24 +60,26 @@ class GeneratedResourcesTest {
         client = Moorage.clientBuilder().withConfig(config).build();
     }
 
-    @AfterAll
-    static void stop() throws IOException {
+    @AfterTry
+    void stop() throws IOException {
         client.close();
         kubernetes.close();
+        DurableFiles.deleteTree(directory);
     }
 
-    static List<?> kinds() {
-        return Moorage.resources();
+    @Property(seed = "1")
+    void whatTheSchemasAcceptIsRead(@ForAll @LongRange(min = 1, max = 1) long seed) throws IOException {
+        for (var type : Moorage.resources()) {
+            checkKind(type, seed);
+        }
     }
 
-    @ParameterizedTest
-    @MethodSource("kinds")
-    <R extends MoorageResource<?, ?>> void whatTheSchemaAcceptsIsRead(Class<R> type) throws IOException {
-        int count = SCALE * (type == StorageCluster.class ? 240 : type == Volume.class ? 160 : 30);
+    private <R extends CustomResource<?, ?>> void checkKind(Class<R> type, long seed) throws IOException {
+        int count = type == StorageCluster.class ? 240 : type == Volume.class ? 160 : 30;
         var resources = client.resources(type).inNamespace(NAMESPACE);
         try (SharedIndexInformer<R> watching = resources.inform()) {
             Map<String, JsonNode> accepted = new HashMap<>();
-            for (ObjectNode resource : new ResourceGenerator(type, SEED).generate(count)) {
+            for (ObjectNode resource : new ResourceGenerator(type, seed).generate(count)) {
                 if (create(type, resource)) {
                     accepted.put(resource.at("/metadata/name").asText(), resource);
                 }
@@ -91,11 +93,13 @@ class GeneratedResourcesTest {
             }
             watching.getStore()
                     .list()
-                    .forEach(read -> check(read, accepted.get(read.getMetadata().getName())));
+                    .forEach(read -> check(
+                            (MoorageResource<?, ?>) read,
+                            accepted.get(read.getMetadata().getName())));
         }
     }
 
-    private static boolean create(Class<? extends HasMetadata> type, ObjectNode resource) {
+    private boolean create(Class<? extends HasMetadata> type, ObjectNode resource) {
         try {
             client.genericKubernetesResources(ResourceDefinitionContext.fromResourceType(type))
                     .inNamespace(NAMESPACE)
@@ -109,7 +113,7 @@ class GeneratedResourcesTest {
         }
     }
 
-    private static void check(MoorageResource<?, ?> read, JsonNode sent) {
+    private void check(MoorageResource<?, ?> read, JsonNode sent) {
         assertThat(read.unreadable().map(MoorageResource.Unreadable::message)).isEmpty();
         assertThat(read.getMetadata().getAnnotations())
                 .containsEntry("note", sent.at("/metadata/annotations/note").asText());
@@ -124,7 +128,7 @@ class GeneratedResourcesTest {
     }
 
     /** A cluster yields its objects, or a message that names the field. */
-    private static void checkObjects(StorageCluster cluster) {
+    private void checkObjects(StorageCluster cluster) {
         var inputs = new ClusterResources.ResourceInputs(
                 "moorage:test",
                 cluster.getSpec().nodes(),

@@ -11,21 +11,20 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.dynamic.ClassFileLocator;
 import net.bytebuddy.implementation.FixedValue;
 import net.bytebuddy.matcher.ElementMatchers;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.LongRange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code -Dsimulation.seed=N} begins at another seed, and {@code -Dsimulation.seconds=N} continues for a time. */
+/** bench/seeds.sh tries other seeds. */
 class MountSimulationTest {
-    private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
-    private static final int SEEDS = Integer.getInteger("simulation.seeds", 40);
-    private static final int SECONDS = Integer.getInteger("simulation.seconds", 0);
 
     private static final Map<String, Function<MountSimulation, Workload>> WORKLOADS = new TreeMap<>(Map.of(
             "Log", WritingWorkloads.Log::new,
@@ -45,24 +44,14 @@ class MountSimulationTest {
         }
     }
 
-    @Test
-    void mountsKeepTheirPromises() throws IOException {
-        runSeeds(SEEDS, WORKLOADS.values());
+    @Property(seed = "1")
+    void mountsKeepTheirPromises(@ForAll @LongRange(min = 1, max = 40) long seed) throws IOException {
+        run(seed, GroupStore.NEWEST_FORMAT, WORKLOADS.values());
     }
 
-    @Test
-    void anExclusiveMountKeepsItsPromises() throws IOException {
-        runSeeds(SEEDS / 4, List.of(ExclusiveWorkload::new));
-    }
-
-    private static void runSeeds(int count, Collection<Function<MountSimulation, Workload>> workloads)
-            throws IOException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-        long seed = FIRST_SEED;
-        for (; seed < FIRST_SEED + count || System.nanoTime() < end; seed++) {
-            run(seed, GroupStore.NEWEST_FORMAT, workloads);
-        }
-        System.out.println("the seeds " + FIRST_SEED + " to " + (seed - 1) + " have passed");
+    @Property(seed = "1")
+    void anExclusiveMountKeepsItsPromises(@ForAll @LongRange(min = 1, max = 10) long seed) throws IOException {
+        run(seed, GroupStore.NEWEST_FORMAT, List.of(ExclusiveWorkload::new));
     }
 
     @Test

@@ -18,8 +18,9 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.LongRange;
 
 /**
  * Twelve years of a cluster. Pods get changed Secrets up to two minutes late, the operator stops between writes, Secrets
@@ -95,9 +96,12 @@ class CertificateSimulationTest {
                         .isPresent();
     }
 
-    @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
-    void podsAcceptEachOtherAtAnyTime(long seed) {
+    @Property(seed = "1")
+    void podsAcceptEachOtherAtAnyTime(@ForAll @LongRange(min = 1, max = 3) long seed) {
+        new CertificateSimulationTest().simulate(seed);
+    }
+
+    private void simulate(long seed) {
         random = new Random(seed);
         CertificatePlan.Request request = CertificatePlanTest.request("", Optional.empty(), Optional.empty());
         present.putAll(CertificatePlan.decide(request, present, now).writes());
