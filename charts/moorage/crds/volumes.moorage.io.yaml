@@ -1096,7 +1096,10 @@ spec:
                     description: What may be lost now without losing a byte.
                     properties:
                       disks:
-                        description: Number of disks or storage nodes.
+                        description: Number of disks. Storage nodes that share a file system have one disk.
+                        type: integer
+                      machines:
+                        description: Number of whole machines.
                         type: integer
                       zones:
                         description: Number of whole zones.
@@ -1113,7 +1116,10 @@ spec:
                     description: "What may be lost now without stopping the volume. Names, small files and keys need a majority of spec.replicas."
                     properties:
                       disks:
-                        description: Number of disks or storage nodes.
+                        description: Number of disks. Storage nodes that share a file system have one disk.
+                        type: integer
+                      machines:
+                        description: Number of whole machines.
                         type: integer
                       zones:
                         description: Number of whole zones.
@@ -2332,7 +2338,10 @@ spec:
                     description: What may be lost now without losing a byte.
                     properties:
                       disks:
-                        description: Number of disks or storage nodes.
+                        description: Number of disks. Storage nodes that share a file system have one disk.
+                        type: integer
+                      machines:
+                        description: Number of whole machines.
                         type: integer
                       zones:
                         description: Number of whole zones.
@@ -2349,7 +2358,10 @@ spec:
                     description: "What may be lost now without stopping the volume. Names, small files and keys need a majority of spec.replicas."
                     properties:
                       disks:
-                        description: Number of disks or storage nodes.
+                        description: Number of disks. Storage nodes that share a file system have one disk.
+                        type: integer
+                      machines:
+                        description: Number of whole machines.
                         type: integer
                       zones:
                         description: Number of whole zones.

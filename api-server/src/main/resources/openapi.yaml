@@ -87,6 +87,12 @@ paths:
       summary: 'Check entries, reference counts and extents in all groups against each other, while the volume is in use'
       parameters: [{name: repair, in: query, description: 'Repair differences between groups: hold lost extents again, free left-over ones', schema: {type: boolean}}]
       responses: {'200': {description: 'Numbers of checked records, and the differences found', content: {application/json: {schema: {$ref: '#/components/schemas/CheckReport'}}}}, default: {$ref: '#/components/responses/Problem'}}
+  '/storage/volumes/{volume}/check-contents':
+    parameters: [{$ref: '#/components/parameters/volume'}]
+    post:
+      summary: Make the storage nodes read and verify all copies and shards of the next 128 MiB, so that a check knows of damaged ones
+      parameters: [{name: startAfter, in: query, description: The next of the previous answer, schema: {type: string}}]
+      responses: {'200': {description: What was read, content: {application/json: {schema: {$ref: '#/components/schemas/CheckReportContents'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /storage/snapshot:
     post:
       summary: 'Create a snapshot of the same name in every volume, one after the other'
@@ -1142,7 +1148,7 @@ components:
         size: {type: integer}
         lease: {type: string}
     LogItem: {x-record: LogItem, type: object, properties: {index: {type: integer}, term: {type: integer}, time: {type: string, format: date-time}, command: {$ref: '#/components/schemas/LogCommand'}}}
-    Losses: {x-record: VolumeInfo.Losses, type: object, properties: {disks: {type: integer}, zones: {type: integer}}}
+    Losses: {x-record: VolumeInfo.Losses, type: object, properties: {disks: {type: integer}, machines: {type: integer}, zones: {type: integer}}}
     BackupRun:
       x-record: Protection.BackupRun
       type: object
@@ -1180,10 +1186,24 @@ components:
       x-record: CheckReport.Unreadable
       type: object
       properties:
-        items: {type: array, items: {type: object, properties: {key: {type: string}, size: {type: integer}, version: {type: string}, lostBytes: {type: integer}}}}
+        items: {type: array, items: {$ref: '#/components/schemas/DamagedFile'}}
+        kept:
+          type: [array, 'null']
+          description: Files in snapshots, the history window, noncurrent versions and uploads. Their current versions may be intact
+          items: {type: object, properties: {file: {$ref: '#/components/schemas/DamagedFile'}, where: {type: string}}}
         truncated: {type: boolean}
         next: {type: string}
         silent: {type: array, items: {type: string}}
+    DamagedFile: {x-record: CheckReport.DamagedFile, type: object, properties: {key: {type: string}, size: {type: integer}, version: {type: string}, lostBytes: {type: integer}}}
+    CheckReportContents:
+      x-record: CheckReport.Contents
+      type: object
+      properties:
+        bytes: {type: integer}
+        badCopies: {type: integer, description: Copies and shards that are damaged or missing. The nodes repair them if they can}
+        skipped: {type: array, items: {type: string}, description: 'Nodes that have not read their part, and why'}
+        truncated: {type: boolean}
+        next: {type: string}
     CheckReport:
       x-record: CheckReport
       type: object
@@ -1199,7 +1219,7 @@ components:
         unreadableKeys: {type: array, items: {type: string}, description: The first 100 files with bytes that no replica can provide}
         misfits: {type: integer}
         misfitKeys: {type: array, items: {type: string}}
-        faults: {type: array, items: {type: string}, description: Wrong reference counts and usage counters; at most 100}
+        faults: {type: array, items: {type: string}, description: 'Wrong reference counts and usage counters, unreadable earlier versions, and what could not be checked; at most 100 of each'}
     SnapshotOfAll:
       x-record: SnapshotInfo.OfAll
       type: object

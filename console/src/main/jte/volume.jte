@@ -87,7 +87,7 @@
         <dl class="facts">
           @if(volume.createdAt() != null)<dt>Created</dt><dd>@template.parts.clock(volume.createdAt())</dd>@endif
           @if(volume.redundancy().code() != null || volume.redundancy().codedBytes() > 0)<dt>Erasure coding</dt><dd>${volume.redundancy().code() == null ? "Off" : volume.redundancy().code()}: ${Words.bytes(volume.redundancy().codedBytes())} coded, ${Words.bytes(volume.redundancy().savedBytes())} of disk saved</dd>@endif
-          <dt>May lose</dt><dd>${volume.redundancy().bytes().text()} for bytes, ${volume.redundancy().names().text()} for names</dd>
+          <dt>May lose</dt><dd>${volume.redundancy().bytes().text()} for bytes; ${volume.redundancy().names().text()} for names</dd>
           <dt>History window</dt><dd>${volume.historyWindowSeconds() > 0 ? Words.span(volume.historyWindowSeconds()) : "None"}</dd>
           <dt>Versioning</dt><dd>${volume.versioning()}</dd>
           <dt>Consistency</dt><dd>${volume.consistency()}</dd>

@@ -633,6 +633,11 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: "metadata.labels['example.org/rack']"
+        - name: MOORAGE_MACHINE
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: spec.nodeName
         - name: MOORAGE_NETWORK_HOST
           value: $(MOORAGE_NODE_NAME).main-nodes.files.svc
         - name: JAVA_TOOL_OPTIONS

@@ -490,6 +490,11 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: "metadata.labels['topology.kubernetes.io/zone']"
+        - name: MOORAGE_MACHINE
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: spec.nodeName
         - name: MOORAGE_NETWORK_HOST
           value: $(MOORAGE_NODE_NAME).main-nodes.files.svc
         - name: JAVA_TOOL_OPTIONS

@@ -174,7 +174,8 @@ final class RestRoutes {
                 post("/storage/volumes/{volume}/replication", WRITES_ENTRIES, writes::replicate),
                 get("/storage/volumes/{volume}/unreadable", READS_ENTRIES, reads::unreadable),
                 get("/storage/volumes/{volume}/unlocked", MANAGES_VOLUMES, new UnlockedVersionsApi(volumes)::list),
-                post("/storage/volumes/{volume}/check", MANAGES_VOLUMES, reads::check));
+                post("/storage/volumes/{volume}/check", MANAGES_VOLUMES, reads::check),
+                post("/storage/volumes/{volume}/check-contents", MANAGES_VOLUMES, reads::checkContents));
     }
 
     private static List<Route> mounts(AuthorizedVolumes volumes, Watchers watchers) {

@@ -85,7 +85,7 @@ public interface FileOperations {
     ListResponse list(String prefix, String delimiter, String startAfter, int limit, CallOptions call);
 
     /**
-     * Searches up to 10,000 keys for entries whose data is lost. Skips hidden entries and noncurrent versions.
+     * Searches a part of the volume for entries that cannot be read: first its current files, then all other records.
      *
      * @param startAfter "" = from the first key; else {@link VolumeStore.UnreadableEntries#next} of the part before
      */

@@ -389,7 +389,8 @@ record GroupVolumeStore(
 
     @Override
     public UnreadableEntries unreadable(String startAfter) {
-        return new UnreadableSearch(volume, calls, extents, directory, channels).after(startAfter);
+        directory.refresh();
+        return new UnreadableSearch(volume, calls, extents, directory.recentSnapshot(), List.of()).after(startAfter);
     }
 
     @Override

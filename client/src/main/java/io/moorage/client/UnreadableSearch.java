@@ -1,194 +1,226 @@
 package io.moorage.client;
 
-import com.google.common.util.concurrent.ListenableFuture;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.LinkedHashMultimap;
+import com.google.common.collect.SetMultimap;
+import com.google.common.io.BaseEncoding;
+import com.google.protobuf.ByteString;
 import io.moorage.client.VolumeStore.UnreadableEntries;
+import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.client.rpc.CallFailure;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
-import io.moorage.client.rpc.GroupDirectory;
-import io.moorage.client.rpc.NodeChannels;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Lenders;
-import io.moorage.protocol.StoreLimits;
-import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.protocol.v1.ErrorDetail;
 import io.moorage.protocol.v1.Extent;
-import io.moorage.protocol.v1.ExtentPlacement;
-import io.moorage.protocol.v1.ExtentServiceGrpc;
+import io.moorage.protocol.v1.KeptEntry;
 import io.moorage.protocol.v1.ListIncompleteRequest;
 import io.moorage.protocol.v1.ListIncompleteResponse;
 import io.moorage.protocol.v1.ListVolumesRequest;
+import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.Volume;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
- * Finds entries that cannot be read, because no replica has a good copy of all their extents. Data groups are asked which extents
- * all their replicas lack. Then every replica of the home group lists the entries that need one of these or lack extents there, and
- * the answers are intersected. Thread-safe.
+ * Finds entries that cannot be read now, because the nodes that answer have no good copy, or too few shards, of one of their extents. One
+ * replica of the home group lists the entries with extents that it lacks or that are in other groups. The members of these groups are then
+ * asked for each extent. Current files come first, then the other records. For one page; not thread-safe.
  */
-final class UnreadableSearch {
-    private static final long TIMEOUT_SECONDS = 30;
+public final class UnreadableSearch {
+    /** Begins the positions after the current files. No key of a user begins with it. */
+    private static final String KEPT = "\u0001";
+
+    private static final int MAX_ASKED = 5000;
+
+    /** A group that stores extents, and the id by which it knows their volume. */
+    private record Holder(GroupId group, long owner) {}
 
     private final VolumeRef volume;
     private final GroupCalls calls;
     private final ExtentCalls extents;
-    private final GroupDirectory directory;
-    private final NodeChannels channels;
+    private final ClusterSnapshot cluster;
+    private final List<Extent> lostCold;
+    private final Set<String> silent = new TreeSet<>();
 
-    UnreadableSearch(
-            VolumeRef volume, GroupCalls calls, ExtentCalls extents, GroupDirectory directory, NodeChannels channels) {
+    /** @param lostCold places of extents that cold stores are known to lack */
+    public UnreadableSearch(
+            VolumeRef volume, GroupCalls calls, ExtentCalls extents, ClusterSnapshot cluster, List<Extent> lostCold) {
         this.volume = volume;
         this.calls = calls;
         this.extents = extents;
-        this.directory = directory;
-        this.channels = channels;
+        this.cluster = cluster;
+        this.lostCold = lostCold;
     }
 
     /**
      * Searches the next part of the volume.
      *
-     * @param startAfter key after which to start; "" = at the first key
-     * @throws MoorageException if no replica answers, or one refuses the call
+     * @param startAfter "" = from the first key; else a key, or {@link UnreadableEntries#next} of the part before
+     * @throws MoorageException if no replica of the home group answers, or one refuses the call
      */
-    UnreadableEntries after(String startAfter) {
-        List<Extent> lost = lostInDataGroups();
-        Map<String, ListenableFuture<ListIncompleteResponse>> calls = new LinkedHashMap<>();
-        for (Member member : directory
-                .route(volume.group())
-                .map(GroupDirectory.Route::members)
-                .orElse(List.of())) {
-            calls.put(
-                    member.getNodeId(),
-                    ExtentServiceGrpc.newFutureStub(channels.retrying(member.getServiceAddress()))
-                            .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                            .listIncomplete(ListIncompleteRequest.newBuilder()
-                                    .setGroupId(volume.group().toBytes())
-                                    .setVolumeId(volume.id())
-                                    .setStartAfter(startAfter)
-                                    .addAllLost(lost)
-                                    .build()));
+    public UnreadableEntries after(String startAfter) {
+        ListIncompleteRequest.Builder request = request();
+        ListIncompleteResponse.Builder found = ListIncompleteResponse.newBuilder();
+        if (!startAfter.startsWith(KEPT)) {
+            found.mergeFrom(list(request.setStartAfter(startAfter).build()));
         }
-        List<ListIncompleteResponse> answers = new ArrayList<>();
-        List<String> silent = new ArrayList<>();
-        calls.forEach((node, call) -> {
-            try {
-                answers.add(call.get());
-            } catch (ExecutionException e) {
-                ErrorDetail detail = CallFailure.detail(e.getCause());
-                if (!CallFailure.isTransient(detail.getCode())) {
-                    throw new MoorageException(detail.getCode(), detail.getMessage());
-                }
-                silent.add(node);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, "interrupted");
-            }
-        });
-        if (answers.isEmpty()) {
-            throw new MoorageException(
-                    ErrorCode.ERROR_CODE_UNAVAILABLE, "no replica of group " + volume.group() + " answers");
+        String next = found.getNext();
+        boolean hasSkippedKept = false;
+        if (next.isEmpty()) {
+            found.mergeFrom(list(request.setStartAfter("")
+                            .setKeptAfter(position(startAfter))
+                            .build())
+                    .toBuilder()
+                    .clearEntries()
+                    .build());
+            hasSkippedKept = !found.hasNextKept();
+            next = found.getNextKept().isEmpty()
+                    ? ""
+                    : KEPT + BaseEncoding.base64Url().encode(found.getNextKept().toByteArray());
         }
-        return common(answers, silent);
+        Predicate<Extent> isLost = findLost(Stream.concat(
+                found.getEntriesList().stream(), found.getKeptList().stream().map(KeptEntry::getEntry)));
+        return new UnreadableEntries(
+                found.getEntriesList().stream()
+                        .map(entry -> withOnly(isLost, entry))
+                        .filter(entry -> entry.getExtentsCount() > 0)
+                        .toList(),
+                found.getKeptList().stream()
+                        .map(kept -> kept.toBuilder()
+                                .setEntry(withOnly(isLost, kept.getEntry()))
+                                .build())
+                        .filter(kept -> kept.getEntry().getExtentsCount() > 0)
+                        .toList(),
+                next,
+                List.copyOf(silent),
+                hasSkippedKept);
     }
 
-    /** Returns the places of extents that no replica of their group has, or that have too few shards. */
-    private List<Extent> lostInDataGroups() {
-        List<Extent> lost = new ArrayList<>();
-        List<Volume> volumes = calls.listVolumes(
-                        volume.group(),
-                        ListVolumesRequest.newBuilder(),
-                        CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_EVENTUAL))
-                .getVolumesList();
-        for (Volume found : new Lenders(volumes).withLenders(volume.id())) {
-            for (ExtentPlacement placement : ColdPlaces.inGroups(found)) {
-                GroupId group = directory.current(GroupId.of(placement.getGroupId()));
-                for (Extent extent : lostIn(group, found.getOwnerId())) {
-                    lost.add(extent.toBuilder()
+    private static ByteString position(String startAfter) {
+        String text = startAfter.startsWith(KEPT) ? startAfter.substring(KEPT.length()) : "";
+        if (!BaseEncoding.base64Url().canDecode(text)) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
+                    "startAfter is neither a key nor the `next` of an earlier page");
+        }
+        return ByteString.copyFrom(BaseEncoding.base64Url().decode(text));
+    }
+
+    /** Names all groups with extents of the volume or its lenders, so that the answer has every entry that needs one of them. */
+    private ListIncompleteRequest.Builder request() {
+        ListVolumesResponse state = calls.listVolumes(
+                volume.group(),
+                ListVolumesRequest.newBuilder(),
+                CallOptions.DEFAULT.withConsistency(
+                        cluster.hasLeader(cluster.current(volume.group()))
+                                ? Consistency.CONSISTENCY_QUORUM
+                                : Consistency.CONSISTENCY_EVENTUAL));
+        ListIncompleteRequest.Builder request = ListIncompleteRequest.newBuilder()
+                .setGroupId(cluster.current(volume.group()).toBytes())
+                .setVolumeId(volume.id())
+                .setMinVersion(state.getAppliedVersion())
+                .addAllLost(lostCold);
+        for (Volume owner : new Lenders(state.getVolumesList()).withLenders(volume.id())) {
+            ColdPlaces.inGroups(owner)
+                    .forEach(placement -> request.addLostBuilder()
                             .setGroupId(placement.getGroupId())
-                            .setOwnerId(found.getOwnerId())
-                            .build());
+                            .setOwnerId(owner.getOwnerId()));
+        }
+        return request;
+    }
+
+    /** Asks the replica that has applied most, and the others only if that fails. */
+    private ListIncompleteResponse list(ListIncompleteRequest request) {
+        Optional<GroupSnapshot> home = cluster.group(GroupId.of(request.getGroupId()));
+        List<Member> members = home.stream()
+                .flatMap(group -> group.members().stream()
+                        .filter(member -> group.is(ReplicaHealth.VOTING, member.getNodeId()))
+                        .sorted(Comparator.comparingLong(member ->
+                                group.lag(group.replica(member.getNodeId()).orElseThrow()))))
+                .toList();
+        MoorageException failure = new MoorageException(
+                ErrorCode.ERROR_CODE_UNAVAILABLE, "no replica of group " + volume.group() + " answers");
+        for (Member member : members) {
+            try {
+                return extents.listIncomplete(member, request);
+            } catch (MoorageException e) {
+                if (!CallFailure.isTransient(e.code())) {
+                    throw e;
                 }
+                failure = e;
             }
+        }
+        throw failure;
+    }
+
+    private Predicate<Extent> findLost(Stream<Entry> candidates) {
+        SetMultimap<Holder, Extent> asked = LinkedHashMultimap.create();
+        candidates
+                .flatMap(entry -> entry.getExtentsList().stream())
+                .filter(extent -> !ColdPlaces.isCold(extent))
+                .forEach(extent -> asked.put(holderOf(extent), ExtentCalls.id(extent)));
+        SetMultimap<Holder, Extent> lost = LinkedHashMultimap.create();
+        asked.asMap()
+                .forEach((holder, ids) ->
+                        Iterables.partition(ids, MAX_ASKED).forEach(part -> lost.putAll(holder, lostIn(holder, part))));
+        return extent -> ColdPlaces.isCold(extent) || lost.containsEntry(holderOf(extent), ExtentCalls.id(extent));
+    }
+
+    private Holder holderOf(Extent located) {
+        return new Holder(
+                cluster.current(located.getGroupId().isEmpty() ? volume.group() : GroupId.of(located.getGroupId())),
+                located.getOwnerId() == 0 ? volume.id() : located.getOwnerId());
+    }
+
+    private List<Extent> lostIn(Holder holder, List<Extent> ids) {
+        Optional<GroupSnapshot> group = cluster.group(holder.group());
+        List<Extent> lost = group.map(found -> found.shards()
+                        .map(shards -> extents.lackingShards(shards, holder.owner(), ids))
+                        .orElseGet(() -> lackingCopies(found, holder.owner(), ids)))
+                .orElse(ids);
+        if (!lost.isEmpty()) {
+            group.ifPresentOrElse(
+                    found -> found.memberIds().stream()
+                            .filter(id -> found.replica(id).isEmpty())
+                            .forEach(silent::add),
+                    () -> cluster.nodes().stream()
+                            .filter(node -> !node.reachable())
+                            .forEach(node -> silent.add(node.address())));
         }
         return lost;
     }
 
-    private Collection<Extent> lostIn(GroupId group, long owner) {
-        if (ErasureCode.of(group).isPresent()) {
-            directory.refresh();
-            return directory
-                    .recentSnapshot()
-                    .group(directory.current(group))
-                    .flatMap(GroupSnapshot::shards)
-                    .map(shards -> extents.lackingShards(shards, owner, List.of()))
-                    .orElse(List.of(Extent.getDefaultInstance()));
-        }
-        Set<Extent> missing = null;
-        for (Member member :
-                directory.route(group).map(GroupDirectory.Route::members).orElse(List.of())) {
-            try {
-                List<Extent> here = extents.missing(member, group.toBytes(), owner, List.of());
-                if (missing == null) {
-                    missing = new HashSet<>(here);
-                } else {
-                    missing.retainAll(here);
+    private List<Extent> lackingCopies(GroupSnapshot group, long owner, List<Extent> ids) {
+        List<Extent> lacking = ids;
+        for (Member member : group.members()) {
+            if (!lacking.isEmpty() && group.replica(member.getNodeId()).isPresent()) {
+                try {
+                    lacking = extents.missing(member, group.id().toBytes(), owner, lacking);
+                } catch (MoorageException e) {
+                    silent.add(member.getNodeId());
                 }
-            } catch (MoorageException e) {
-                // A replica that does not answer now may have good copies.
-                return Set.of();
             }
         }
-        return missing == null ? Set.of() : missing;
+        return lacking;
     }
 
-    /** Intersects the answers, up to the last key that every replica has searched. */
-    static UnreadableEntries common(List<ListIncompleteResponse> answers, List<String> silent) {
-        String next = answers.stream()
-                .map(ListIncompleteResponse::getNext)
-                .filter(key -> !key.isEmpty())
-                .min(StoreLimits.KEY_ORDER)
-                .orElse("");
-        Map<String, Entry> common = byKey(answers.get(0));
-        for (ListIncompleteResponse answer : answers.subList(1, answers.size())) {
-            Map<String, Entry> others = byKey(answer);
-            common.replaceAll((key, entry) -> common(entry, others.get(key)));
-        }
-        return new UnreadableEntries(
-                common.values().stream()
-                        .filter(entry -> entry.getExtentsCount() > 0)
-                        .filter(entry -> next.isEmpty() || StoreLimits.KEY_ORDER.compare(entry.getKey(), next) <= 0)
-                        .toList(),
-                next,
-                silent);
-    }
-
-    private static Map<String, Entry> byKey(ListIncompleteResponse answer) {
-        Map<String, Entry> entries = new LinkedHashMap<>();
-        answer.getEntriesList().forEach(entry -> entries.put(entry.getKey(), entry));
-        return entries;
-    }
-
-    /** Returns the entry with the extents that both lack; with none if they report different versions. */
-    private static Entry common(Entry one, Entry other) {
-        Entry.Builder both = one.toBuilder().clearExtents();
-        if (other != null && other.getVersion() == one.getVersion()) {
-            Set<Extent> missing = new HashSet<>(other.getExtentsList());
-            one.getExtentsList().stream().filter(missing::contains).forEach(both::addExtents);
-        }
-        return both.build();
+    private static Entry withOnly(Predicate<Extent> isLost, Entry entry) {
+        return entry.toBuilder()
+                .clearExtents()
+                .addAllExtents(entry.getExtentsList().stream().filter(isLost).toList())
+                .build();
     }
 }

@@ -1,5 +1,6 @@
 package io.moorage.crds;
 
+import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import java.util.List;
@@ -13,6 +14,9 @@ public final class Moorage {
 
     /** Types of the conditions that every resource has. */
     public static final String READY = "Ready";
+
+    /** Reason of a condition Ready that is false although requests are served: some files may be unreadable. */
+    public static final String DATA_UNAVAILABLE = "DataUnavailable";
 
     public static final String PROGRESSING = "Progressing";
     public static final String DEGRADED = "Degraded";
@@ -81,5 +85,10 @@ public final class Moorage {
                 .withKubernetesSerialization(ResourceJson.serialization(findsKinds))
                 .withHttpClientBuilderConsumer(
                         http -> http.addOrReplaceInterceptor("ascii-watches", new AsciiWatches()));
+    }
+
+    /** Whether a condition Ready says that requests are served. Users must be able to rescue and delete files while others are lost. */
+    public static boolean isServing(Condition ready) {
+        return "True".equals(ready.getStatus()) || DATA_UNAVAILABLE.equals(ready.getReason());
     }
 }

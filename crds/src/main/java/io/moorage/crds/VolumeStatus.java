@@ -115,8 +115,11 @@ public record VolumeStatus(
     /** Further losses that are survived in the worst case. */
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
     public record Tolerance(
-            @JsonPropertyDescription("Number of disks or storage nodes.")
+            @JsonPropertyDescription("Number of disks. Storage nodes that share a file system have one disk.")
             Integer disks,
+
+            @JsonPropertyDescription("Number of whole machines.")
+            Integer machines,
 
             @JsonPropertyDescription("Number of whole zones.")
             Integer zones) {}

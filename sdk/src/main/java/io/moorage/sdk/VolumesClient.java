@@ -77,6 +77,15 @@ public final class VolumesClient {
         return http.send(request("POST", name, "/check").query("repair", repairs), CheckReport.class);
     }
 
+    /**
+     * Makes the storage nodes read a part of a volume's contents, so that {@link #check} knows of damaged ones. Start with "", and continue
+     * with the answer's {@code next}.
+     */
+    public CheckReport.Contents checkContents(String name, String startAfter) {
+        return http.send(
+                request("POST", name, "/check-contents").query("startAfter", startAfter), CheckReport.Contents.class);
+    }
+
     /** Searches a part of a volume for files that have lost bytes. Start with "", and continue with the page's {@code next}. */
     public CheckReport.Unreadable unreadable(String name, String startAfter) {
         return http.send(

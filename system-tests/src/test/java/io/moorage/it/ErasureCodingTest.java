@@ -150,8 +150,8 @@ class ErasureCodingTest {
         assertThat(IntStream.range(0, 6).mapToLong(this::shardFileBytes).sum())
                 .isBetween(coded * 3 / 2, (long) (coded * 1.5 * 1.05));
         assertThat(LossTolerance.ofBytes(snapshot(), store.volume().group(), volume()))
-                .isEqualTo(new LossTolerance(2, 0));
-        assertThat(LossTolerance.ofNames(snapshot(), store.volume().group())).isEqualTo(new LossTolerance(1, 0));
+                .isEqualTo(new LossTolerance(2, 0, 0));
+        assertThat(LossTolerance.ofNames(snapshot(), store.volume().group())).isEqualTo(new LossTolerance(1, 0, 0));
         assertThat(MisplacedExtents.bytes(snapshot(), home(), volume()))
                 .as("nothing moves back")
                 .isZero();
@@ -408,8 +408,12 @@ class ErasureCodingTest {
                                 .filter(replica -> replica.getReason().contains("1 are in use"))
                                 .isPresent()));
         assertThat(group(striped).hasHealthyMajority()).isFalse();
+        assertThat(snapshot().possibleLoss(store.volume().group(), volume()))
+                .get()
+                .asString()
+                .contains("at most 1 complete shards");
         assertThat(LossTolerance.ofBytes(snapshot(), store.volume().group(), volume()))
-                .isEqualTo(new LossTolerance(0, 0));
+                .isEqualTo(new LossTolerance(0, 0, 0));
         assertThat(VolumeCheck.run(client, store.volume(), false).unreadableKeys())
                 .containsExactly("lost");
 

@@ -73,7 +73,7 @@ class RulesTest {
     /** Requests that are no reads, and neither store bytes nor remove a key. */
     private static final Pattern OTHER_ROUTES = Pattern.compile("""
             [A-Z]+ /storage/(config|nodes|groups|users|notification-targets)(/.*)?|POST /storage/snapshot
-            [A-Z]+ /storage/volumes/.volume.(|/resource|/check|/snapshots|/snapshots/.name.|/mounts/.lease.)
+            [A-Z]+ /storage/volumes/.volume.(|/resource|/check|/check-contents|/snapshots|/snapshots/.name.|/mounts/.lease.)
             [A-Z]+ /changes/.volume./(cursors|webhooks)/.name.|POST /leases/.volume.(/.lease.)?|POST /wait_commit
             S3 [A-Z]+ /.bucket.(|[?](?!delete).*)
             S3 [A-Z]+ /.bucket./.key.[?](tagging|acl|retention|legal-hold|restore|encryption|select|annotation)

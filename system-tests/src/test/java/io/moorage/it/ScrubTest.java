@@ -7,19 +7,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.moorage.admin.audit.ContentCheck;
+import io.moorage.admin.audit.VolumeCheck;
+import io.moorage.admin.lifecycle.UploadDirectory;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.VolumeStore.UnreadableEntries;
+import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.NodeInfo;
+import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.ScrubInfo;
+import io.moorage.protocol.v1.VersioningState;
+import io.moorage.protocol.v1.VolumeSpec;
 import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.Healer;
 import io.moorage.testkit.InProcessCluster;
+import io.moorage.testkit.TestControlPlane;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -104,12 +113,20 @@ class ScrubTest {
                 }
             }
         }
-        due = due.plusSeconds(1);
-        for (String node : cluster.client().admin().addresses()) {
-            cluster.client().admin().startScrub(node, due);
-        }
+        ContentCheck read = ContentCheck.step(cluster.client(), volume.volume(), "");
+        assertThat(read.badCopies()).isGreaterThanOrEqualTo(9);
+        assertThat(read.skipped()).isEmpty();
+        assertThat(read.next()).isEmpty();
+        assertThat(VolumeCheck.run(cluster.client(), volume.volume(), false).unreadableKeys())
+                .containsExactly("large-0", "large-1", "large-2");
+
+        // A restart must not make a node forget the damage.
+        cluster.stop(NODE);
+        cluster.start(NODE);
+        await().atMost(LIMIT).ignoreExceptions().until(() -> replica().getUnavailableExtents() >= 3);
         await().atMost(LIMIT)
-                .untilAsserted(() -> assertThat(unreadable()).containsExactly("large-0", "large-1", "large-2"));
+                .untilAsserted(() ->
+                        assertThat(cluster.status("v").reason()).contains("files may be unreadable", "moorage fsck v"));
         assertThat(volume.unreadable("large-1").entries())
                 .extracting(Entry::getKey)
                 .containsExactly("large-2");
@@ -119,6 +136,58 @@ class ScrubTest {
         UnreadableEntries without = volume.unreadable("");
         assertThat(without.silent()).singleElement().asString().startsWith("node-" + NODE);
         assertThat(without.entries()).hasSize(2);
+    }
+
+    @Test
+    void aCheckNamesLostFilesWhereverTheyCanBeRead() throws Exception {
+        CallOptions call = CallOptions.DEFAULT;
+        Precondition always = Precondition.getDefaultInstance();
+        FakeOperator.createClone(
+                cluster.client(),
+                new CloneSource("v", null, null),
+                VolumeSpec.newBuilder().setName("clone").build());
+        VolumeRef clone = TestControlPlane.reference(cluster.status("clone"));
+        volume.delete("large-0", always, call);
+        volume.history().createSnapshot("before", call);
+        volume.delete("large-1", always, call);
+        TestControlPlane.changeSettings(cluster.client(), "v", spec -> spec.setHistoryWindowMs(3_600_000));
+        put(volume, "recent", content(100_000), call);
+        volume.delete("recent", always, call);
+        TestControlPlane.setVersioning(cluster.client(), volume.volume(), VersioningState.VERSIONING_STATE_ENABLED);
+        put(volume, "large-2", content(10), call);
+        UploadDirectory upload = new UploadDirectory("a/film", UploadDirectory.newId(Instant.now()));
+        put(volume.hidden(), upload.path() + "00001", content(100_000), call);
+        cluster.awaitReady("v");
+        assertThat(VolumeCheck.run(cluster.client(), volume.volume(), false).isClean())
+                .isTrue();
+
+        for (int node = 0; node < 3; node++) {
+            for (Path file : DiskDamage.find(replicaDirectory(node), DiskDamage.EXTENTS)) {
+                for (long at = 20_000; at < Math.min(Files.size(file), 4L * LARGE); at += 50_000) {
+                    DiskDamage.flipBit(file, at);
+                }
+            }
+        }
+        for (VolumeRef each : List.of(volume.volume(), clone)) {
+            String after = "";
+            do {
+                after = ContentCheck.step(cluster.client(), each, after).next();
+            } while (!after.isEmpty());
+        }
+
+        VolumeCheck check = VolumeCheck.run(cluster.client(), volume.volume(), false);
+        assertThat(check.isClean()).isFalse();
+        assertThat(check.unreadableKeys()).isEmpty();
+        assertThat(check.unreadableElsewhere())
+                .containsExactlyInAnyOrder(
+                        "large-1 cannot be read in snapshot 'before'",
+                        "large-2 cannot be read in snapshot 'before'",
+                        "large-2 cannot be read in a noncurrent version",
+                        "recent cannot be read in the history window",
+                        "a/film cannot be read in multipart upload " + upload.id());
+        assertThat(VolumeCheck.run(cluster.client(), clone, false).unreadableKeys())
+                .containsExactly("large-0", "large-1", "large-2");
+        assertThatThrownBy(() -> volume.unreadable("\u0001?")).hasMessageContaining("startAfter");
     }
 
     private List<String> unreadable() {

@@ -41,6 +41,7 @@ final class WireScenario {
             "diskId",
             "ruleWarnings",
             "keptVersions",
+            "kept",
             "verifiedAt",
             "clockAheadMs");
 

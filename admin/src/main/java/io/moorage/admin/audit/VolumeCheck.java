@@ -14,14 +14,17 @@ import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Proves that a volume is consistent while it is in use: entries and reference counts in its home group, reference counts and extents
@@ -30,18 +33,34 @@ import java.util.Optional;
  * @param references of one replica's state; the others have the same, or they would have stopped
  * @param extents differences between the home group and the data groups
  * @param coldFaults objects that cold stores lack, and stores that do not answer; one sentence each
- * @param unreadableKeys the first 100 files with bytes that no replica can provide
+ * @param unreadableKeys the first 100 current files with bytes that no node can provide now
+ * @param unreadableElsewhere the same of earlier states, noncurrent versions and uploads; one sentence each, which begins with the key
+ * @param unchecked what could not be checked, and why; one sentence each
  */
 public record VolumeCheck(
         CheckReferencesResponse references,
         ExtentAudit.Findings extents,
         long coldExtents,
         List<String> coldFaults,
-        List<String> unreadableKeys) {
-    private static final int MAX_UNREADABLE = 100;
+        List<String> unreadableKeys,
+        List<String> unreadableElsewhere,
+        List<String> unchecked) {
+    private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(5);
+
+    /** Returns all findings but the {@link #unreadableKeys} and the differences in {@link #extents}. */
+    public List<String> faults() {
+        return Stream.of(references.getFaultsList(), coldFaults, unreadableElsewhere, unchecked)
+                .<String>flatMap(List::stream)
+                .toList();
+    }
+
+    /** Whether everything was checked, and nothing was found. */
+    public boolean isClean() {
+        return faults().isEmpty() && unreadableKeys.isEmpty() && extents.lost() + extents.leftOver() == 0;
+    }
 
     /**
-     * Compares entries, reference counts and extents in all groups. Reads the whole namespace, but not the data.
+     * Compares entries, reference counts and extents in all groups. Reads the whole namespace, but not the data: see {@link ContentCheck}.
      *
      * @param repair whether to repair differences between groups
      */
@@ -50,10 +69,12 @@ public record VolumeCheck(
         ExtentCalls extents = client.extents();
         GroupDirectory directory = client.directory();
         directory.refresh();
-        ClusterSnapshot cluster = directory.recentSnapshot();
+        // The directory's snapshot may be older than the damage that a read has just found.
+        ClusterSnapshot cluster = new ClusterSnapshot(client.admin().describe(DESCRIBE_TIMEOUT));
         ExtentAudit audit = new ExtentAudit(client, ExtentAudit.DEFAULT_GRACE, repair);
         long coldExtents = 0;
         List<String> coldFaults = new ArrayList<>();
+        List<Extent> lostCold = new ArrayList<>();
         List<Volume> volumes = calls.listVolumes(
                         volume.group(),
                         ListVolumesRequest.newBuilder(),
@@ -70,41 +91,48 @@ public record VolumeCheck(
                             .unmended()
                             .stream()
                             .filter(ColdPlaces::isCold)
-                            .forEach(place -> coldFaults.add(VolumeAudit.describeLoss(place)));
+                            .forEach(place -> {
+                                coldFaults.add(VolumeAudit.describeLoss(place));
+                                lostCold.add(ExtentCalls.id(place).toBuilder()
+                                        .setGroupId(place.getGroupId())
+                                        .setOwnerId(place.getOwnerId())
+                                        .build());
+                            });
                 } catch (IOException e) {
                     coldFaults.add("its cold store cannot be checked: " + Reasons.of(e));
                 }
             }
         }
-        List<String> unreadable = unreadableKeys(client, cluster, volume);
         ExtentAudit.Findings findings = ExtentAudit.Findings.NONE;
+        List<String> unchecked = new ArrayList<>();
         try {
             findings = audit.audit(cluster, volume);
         } catch (MoorageException e) {
             // A group that has lost files may have lost its majority too. Their names matter more.
-            if (unreadable.isEmpty()) {
-                throw e;
-            }
+            unchecked.add("the extents in other groups were not compared with the entries: " + e.getMessage());
         }
-        return new VolumeCheck(references, findings, coldExtents, coldFaults, unreadable);
+        // A replica is ready only if it has all extents of its group, and the audit has shown that the groups hold all
+        // of the volume.
+        boolean hasAllData =
+                unchecked.isEmpty() && findings.lost() == 0 && lostCold.isEmpty() && isAtFullStrength(cluster);
+        UnreadableFiles unreadable =
+                hasAllData ? UnreadableFiles.NONE : UnreadableFiles.search(client, cluster, volume, lostCold);
+        if (unreadable.hasSkippedKept()) {
+            unchecked.add("only current files were searched for lost bytes; finish the upgrade of the storage nodes");
+        }
+        if (!unreadable.isEmpty() && !unreadable.silent().isEmpty()) {
+            unchecked.add("these nodes do not answer, and may have the missing bytes: "
+                    + String.join(", ", unreadable.silent()));
+        }
+        return new VolumeCheck(
+                references, findings, coldExtents, coldFaults, unreadable.keys(), unreadable.elsewhere(), unchecked);
     }
 
-    /** Reads all entries once more, unless all groups are at full strength. */
-    private static List<String> unreadableKeys(MoorageClient client, ClusterSnapshot cluster, VolumeRef volume) {
-        List<String> keys = new ArrayList<>();
-        if (cluster.isComplete()
+    private static boolean isAtFullStrength(ClusterSnapshot cluster) {
+        return cluster.isComplete()
                 && cluster.groups().stream()
                         .allMatch(group ->
-                                group.problem(group.replicationFactor()).isEmpty())) {
-            return keys;
-        }
-        String after = "";
-        do {
-            var page = client.store(volume).unreadable(after);
-            page.entries().stream().limit(MAX_UNREADABLE - keys.size()).forEach(entry -> keys.add(entry.getKey()));
-            after = page.next();
-        } while (!after.isEmpty() && keys.size() < MAX_UNREADABLE);
-        return keys;
+                                group.problem(group.replicationFactor()).isEmpty());
     }
 
     /** Asks a follower if there is one, because the leader has more to do. */

@@ -1,5 +1,6 @@
 package io.moorage.admin.control;
 
+import io.moorage.admin.audit.ContentCheck;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
@@ -272,6 +273,9 @@ public interface ControlPlane extends AutoCloseable {
 
     /** Runs a {@link VolumeCheck}. */
     VolumeCheck check(VolumeRef volume, boolean repair);
+
+    /** Makes a step of a {@link ContentCheck}. */
+    ContentCheck checkContents(VolumeRef volume, String startAfter);
 
     /**
      * Returns if a leader of the cluster answers within the timeout.

@@ -47,7 +47,8 @@ public record ManagedVolume(
      * @param setting Auto, Off or k+m
      */
     public record Coding(String setting, LossTolerance bytes, LossTolerance names) {
-        static final Coding UNKNOWN = new Coding(CodeChoice.OFF, new LossTolerance(0, 0), new LossTolerance(0, 0));
+        static final Coding UNKNOWN =
+                new Coding(CodeChoice.OFF, new LossTolerance(0, 0, 0), new LossTolerance(0, 0, 0));
     }
 
     public ManagedVolume withCoding(String setting, ClusterSnapshot cluster) {
@@ -134,9 +135,10 @@ public record ManagedVolume(
                             .orElse("its group has no leader: " + readyOfAll + "answer"),
                     statuses);
         }
-        Optional<String> problem = ready < statuses.size()
-                ? Optional.of(readyOfAll + "are ready")
-                : cluster.missingMembers(groupId, replicas).or(() -> cluster.problemOfData(volume));
+        Optional<String> problem = cluster.possibleLoss(groupId, volume)
+                .or(() -> ready < statuses.size()
+                        ? Optional.of(readyOfAll + "are ready")
+                        : cluster.missingMembers(groupId, replicas).or(() -> cluster.problemOfData(volume)));
         return new ManagedVolume(
                         volume,
                         groupId,

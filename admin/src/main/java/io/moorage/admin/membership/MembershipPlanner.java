@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Heals groups: replaces members that are lost, damaged or on a draining node, adds missing ones, removes those above the
@@ -264,8 +265,8 @@ public final class MembershipPlanner {
     }
 
     /**
-     * Removes a member from a group that has too many: first one that is not healthy, then a draining one, one in the zone with the
-     * most members, one on a cordoned node, and one on the node with the most replicas. Empty if none can be removed safely.
+     * Removes a member from a group that has too many: first one that is not healthy, then a draining one, the one without which
+     * the {@link Spread} is safest, one on a cordoned node, and one on the node with the most replicas. Empty if none can be removed safely.
      */
     private Optional<MembershipStep> removeSurplus(GroupSnapshot group) {
         if (!hasSurplus(group) || isCopying(group)) {
@@ -282,12 +283,8 @@ public final class MembershipPlanner {
     private Comparator<String> leavesFirst(GroupSnapshot group) {
         return Comparator.<String, Boolean>comparing(id -> group.is(ReplicaHealth.HEALTHY, id))
                 .thenComparing(id -> !isDraining(id))
-                // A node without a zone counts as alone in one.
-                .thenComparing(id -> -Math.max(
-                        1,
-                        cluster.node(id)
-                                .map(node -> membersInZoneOf(node, group))
-                                .orElse(0L)))
+                .thenComparing(id -> Spread.of(
+                        policy, cluster, group.id(), group.memberIds().stream().filter(other -> !other.equals(id))))
                 .thenComparing(id -> policy.takesReplicas(Members.nameOf(id)))
                 .thenComparing(id ->
                         -cluster.node(id).map(node -> node.replicas().size()).orElse(0))
@@ -449,14 +446,14 @@ public final class MembershipPlanner {
     }
 
     /**
-     * Chooses the node for a new replica: one without a leftover replica, then one in a zone with the fewest members,
+     * Chooses the node for a new replica: one without a leftover replica, then the one with the safest {@link Spread},
      * then one that is prepared already, then the one with the fewest replicas.
      */
     private Optional<NodeReport> nodeForReplica(GroupSnapshot group, ReplicaRoom room) {
         return candidates(group).stream()
                 .filter(node -> room.fits(group, node))
                 .min(Comparator.<NodeReport, Boolean>comparing(node -> mustBeRemovedFirst(group, node))
-                        .thenComparingLong(node -> membersInZoneOf(node, group))
+                        .thenComparing(node -> spreadWith(group, node))
                         // The empty replica that the previous step prepared would otherwise count as load of its node.
                         .thenComparing(node -> !isWaiting(group, idOf(node)))
                         .thenComparingInt(node -> node.replicas().size())
@@ -490,15 +487,10 @@ public final class MembershipPlanner {
                                 + " enlarge a disk, add a node, or delete data"));
     }
 
-    private long membersInZoneOf(NodeReport node, GroupSnapshot group) {
-        String zone = node.info().orElseThrow().getZone();
-        return zone.isEmpty()
-                ? 0
-                : group.memberIds().stream()
-                        .flatMap(id -> cluster.node(id).stream())
-                        .filter(member ->
-                                zone.equals(member.info().orElseThrow().getZone()))
-                        .count();
+    /** Rates the group with a new member, and without those that are being drained. */
+    private Spread spreadWith(GroupSnapshot group, NodeReport node) {
+        Stream<String> staying = group.memberIds().stream().filter(id -> !isDraining(id));
+        return Spread.of(policy, cluster, group.id(), Stream.concat(staying, Stream.of(idOf(node))));
     }
 
     /** Whether the node has an empty replica that waits to be added. */

@@ -26,7 +26,7 @@ import java.util.Optional;
  * has nothing to do, and ask in this order, each only if the one before returned nothing:
  *
  * <ol>
- *   <li>{@link #moveReplicas}: every node holds about as many replicas as the others,
+ *   <li>{@link #moveReplicas}: no move gives a group a safer {@link Spread}, and every node holds about as many replicas as the others,
  *   <li>{@link #moveLeaders}: every node is the preferred leader of about as many groups, and preferred leaders lead,
  *   <li>{@link #relieveBusiestLeader}: load, where numbers are even already.
  * </ol>
@@ -46,6 +46,7 @@ public final class RebalancePlanner {
     private final MembershipPolicy policy;
     private final ClusterSnapshot cluster;
     private final ReplicaRoom room;
+    private final boolean areDomainsComparable;
     private final Map<String, Integer> replicasOn = new HashMap<>();
     private final Map<String, Integer> preferredOn = new HashMap<>();
 
@@ -53,6 +54,7 @@ public final class RebalancePlanner {
         this.policy = policy;
         this.cluster = cluster;
         this.room = new ReplicaRoom(cluster);
+        this.areDomainsComparable = Spread.isComparableIn(cluster);
         cluster.ledGroups().forEach(group -> {
             group.memberIds().forEach(id -> replicasOn.merge(id, 1, Integer::sum));
             preferredLeader(group).ifPresent(id -> preferredOn.merge(id, 1, Integer::sum));
@@ -141,12 +143,13 @@ public final class RebalancePlanner {
      * member when the new one has all extents, so a move never lowers the number of copies.
      */
     private MembershipStep continueMove(GroupSnapshot group, String to) {
-        Optional<Member> fullest = group.members().stream()
-                .filter(member -> replicasOn(member.getNodeId()) - replicasOn(to) >= MIN_DIFFERENCE)
-                .filter(member -> !crowdsZone(group, member.getNodeId(), to))
-                .max(Comparator.<Member>comparingInt(m -> replicasOn(m.getNodeId()))
-                        .thenComparing(Member::getNodeId));
-        if (fullest.isEmpty() || group.members().size() == 1) {
+        Optional<String> leaving = group.memberIds().stream()
+                .filter(id -> makesSafer(group, id, to)
+                        || replicasOn(id) - replicasOn(to) >= MIN_DIFFERENCE && !crowds(group, id, to))
+                .min(Comparator.<String, Spread>comparing(id -> spreadAfter(group, id, to))
+                        .thenComparing(id -> -replicasOn(id))
+                        .thenComparing(Comparator.reverseOrder()));
+        if (leaving.isEmpty() || group.members().size() == 1) {
             return new Remove(
                     group.id(),
                     cluster.node(to).orElseThrow().address(),
@@ -154,14 +157,13 @@ public final class RebalancePlanner {
                     false,
                     "its replica was to move to " + to + ", which is not needed now");
         }
-        Member from = fullest.get();
-        String why = from.getNodeId() + " holds more replicas than " + to;
+        String from = leaving.get();
+        String why = reason(group, from, to);
         // The steps that are planned after this one count the move as done.
-        replicasOn.merge(from.getNodeId(), -1, Integer::sum);
+        replicasOn.merge(from, -1, Integer::sum);
         replicasOn.merge(to, 1, Integer::sum);
-        if (group.leaderId().equals(Optional.of(from.getNodeId()))
-                || preferredLeader(group).equals(Optional.of(from.getNodeId()))) {
-            return leadElsewhere(group, from.getNodeId(), why);
+        if (group.leaderId().equals(Optional.of(from)) || preferredLeader(group).equals(Optional.of(from))) {
+            return leadElsewhere(group, from, why);
         }
         List<Member> members = new ArrayList<>(group.members());
         members.add(Members.on(cluster.node(to).orElseThrow().info().orElseThrow(), 0));
@@ -189,6 +191,45 @@ public final class RebalancePlanner {
         List<String> givers = cluster.answering().keySet().stream()
                 .sorted(Comparator.<String>comparingInt(id -> -replicasOn(id)).thenComparing(id -> id))
                 .toList();
+        return startRepair(takers, needsRoom).or(() -> startBalancing(givers, takers, needsRoom));
+    }
+
+    /** Begins the move that makes a group safest. Like healing, it needs only the room for the replica. */
+    private Optional<MembershipStep> startRepair(List<String> takers, boolean needsRoom) {
+        record Move(String from, String to, Spread after) {}
+        for (GroupSnapshot group : cluster.ledGroups()) {
+            if (!areDomainsComparable
+                    || !isSettled(group)
+                    || group.isClosed()
+                    || spread(group).isBest()) {
+                continue;
+            }
+            Optional<Move> best = takers.stream()
+                    .filter(to -> group.replica(to).isEmpty())
+                    .filter(to ->
+                            !needsRoom || room.fits(group, cluster.node(to).orElseThrow()))
+                    .flatMap(to ->
+                            group.memberIds().stream().map(from -> new Move(from, to, spreadAfter(group, from, to))))
+                    .min(Comparator.comparing(Move::after))
+                    .filter(move -> move.after().isSaferThan(spread(group)));
+            if (best.isPresent()) {
+                return best.map(move -> prepare(group, move.from(), move.to()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private MembershipStep prepare(GroupSnapshot group, String from, String to) {
+        return new Prepare(group.id(), cluster.node(to).orElseThrow().address(), reason(group, from, to));
+    }
+
+    private String reason(GroupSnapshot group, String from, String to) {
+        return makesSafer(group, from, to)
+                ? from + " shares a zone, machine or disk with more members than " + to
+                : from + " holds more replicas than " + to;
+    }
+
+    private Optional<MembershipStep> startBalancing(List<String> givers, List<String> takers, boolean needsRoom) {
         for (String from : givers) {
             for (String to : takers) {
                 if (replicasOn(from) - replicasOn(to) < MIN_DIFFERENCE) {
@@ -196,10 +237,7 @@ public final class RebalancePlanner {
                 }
                 Optional<GroupSnapshot> group = groupToMove(from, to, needsRoom);
                 if (group.isPresent()) {
-                    return Optional.of(new Prepare(
-                            group.get().id(),
-                            cluster.node(to).orElseThrow().address(),
-                            from + " holds more replicas than " + to));
+                    return Optional.of(prepare(group.get(), from, to));
                 }
             }
         }
@@ -218,7 +256,7 @@ public final class RebalancePlanner {
                 .filter(group ->
                         group.memberIds().contains(from) && group.replica(to).isEmpty())
                 .filter(group -> !needsRoom || hasRoom(group, from, to))
-                .filter(group -> !crowdsZone(group, from, to))
+                .filter(group -> !crowds(group, from, to))
                 .min((evensOut ? bySize.reversed() : bySize)
                         .thenComparing(group -> group.id().toString()));
     }
@@ -231,17 +269,20 @@ public final class RebalancePlanner {
                 && leftBytes >= Math.min(bytes, room.bytesOn(cluster.node(from).orElseThrow()));
     }
 
-    /** Whether the replica would share its new zone with more members than its present one. */
-    private boolean crowdsZone(GroupSnapshot group, String from, String to) {
-        return othersInZone(group, zone(to), from) > othersInZone(group, zone(from), from);
+    private boolean crowds(GroupSnapshot group, String from, String to) {
+        return spread(group).isSaferThan(spreadAfter(group, from, to));
     }
 
-    private long othersInZone(GroupSnapshot group, String zone, String except) {
-        return zone.isEmpty()
-                ? 0
-                : group.memberIds().stream()
-                        .filter(id -> !id.equals(except) && zone.equals(zone(id)))
-                        .count();
+    private boolean makesSafer(GroupSnapshot group, String from, String to) {
+        return areDomainsComparable && spreadAfter(group, from, to).isSaferThan(spread(group));
+    }
+
+    private Spread spread(GroupSnapshot group) {
+        return Spread.of(policy, cluster, group.id(), group.memberIds().stream());
+    }
+
+    private Spread spreadAfter(GroupSnapshot group, String from, String to) {
+        return Spread.of(policy, cluster, group.id(), group.memberIds().stream().map(id -> id.equals(from) ? to : id));
     }
 
     private Optional<MembershipStep> changePreferredLeader() {
@@ -325,9 +366,5 @@ public final class RebalancePlanner {
 
     private int preferredOn(String id) {
         return preferredOn.getOrDefault(id, 0);
-    }
-
-    private String zone(String id) {
-        return cluster.node(id).map(node -> node.info().orElseThrow().getZone()).orElse("");
     }
 }

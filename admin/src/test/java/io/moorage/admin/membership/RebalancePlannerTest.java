@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -30,6 +31,7 @@ class RebalancePlannerTest {
     /** A cluster that carries out every step at once. */
     private static final class Model {
         final Map<String, String> zones = new TreeMap<>();
+        final Map<String, String> machines = new HashMap<>();
         /** Members of each group; the first one is preferred, and leads unless another one does. */
         final Map<GroupId, List<String>> groups = new HashMap<>();
 
@@ -76,6 +78,7 @@ class RebalancePlannerTest {
                     .setId(id)
                     .setName(Members.nameOf(id))
                     .setZone(zones.get(id))
+                    .setMachine(machines.getOrDefault(id, ""))
                     .setFreeBytes(1L << 40)
                     .build();
             return new NodeReport(id, Optional.of(info), replicas, "");
@@ -190,6 +193,40 @@ class RebalancePlannerTest {
                 .forEach(members ->
                         assertThat(members.stream().map(model.zones::get)).doesNotHaveDuplicates());
         assertThat(model.held().get("n3.x")).isEqualTo(3);
+    }
+
+    @Property(tries = 100, seed = "1")
+    void everyGroupEndsOnAsManyMachinesAndZonesAsThereAre(@ForAll long seed) {
+        Random random = new Random(seed);
+        Model model = model(4 + random.nextInt(5), 1 + random.nextInt(6));
+        int zones = 1 + random.nextInt(3);
+        for (String id : List.copyOf(model.zones.keySet())) {
+            int machine = random.nextInt(5);
+            model.machines.put(id, "machine-" + machine);
+            model.zones.put(id, "zone-" + machine % zones);
+        }
+        model.settle(POLICY, 2);
+        for (Map<String, String> domains : List.of(model.zones, model.machines)) {
+            int wanted = Math.min(3, Set.copyOf(domains.values()).size());
+            model.groups
+                    .values()
+                    .forEach(members -> assertThat(
+                                    members.stream().map(domains::get).distinct())
+                            .hasSize(wanted));
+        }
+    }
+
+    @Test
+    void noReplicaMovesToANodeOnlyBecauseItsMachineIsNotKnown() {
+        Model model = model(3, 1);
+        model.zones.keySet().forEach(id -> model.machines.put(id, "one"));
+        model.zones.put("n3.x", "");
+        assertThat(new RebalancePlanner(POLICY, model.cluster()).moveReplicas(1))
+                .isEmpty();
+        model.machines.put("n3.x", "two");
+        assertThat(new RebalancePlanner(POLICY, model.cluster()).moveReplicas(1))
+                .singleElement()
+                .satisfies(step -> assertThat(step.reason()).contains("shares a zone, machine or disk"));
     }
 
     @Test

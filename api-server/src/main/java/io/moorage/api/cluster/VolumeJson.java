@@ -80,7 +80,7 @@ final class VolumeJson {
     }
 
     private static VolumeInfo.Losses losses(LossTolerance tolerance) {
-        return new VolumeInfo.Losses(tolerance.disks(), tolerance.zones());
+        return new VolumeInfo.Losses(tolerance.disks(), tolerance.zones(), tolerance.machines());
     }
 
     private static VolumeInfo.Retention retention(ChangeRetention changes) {

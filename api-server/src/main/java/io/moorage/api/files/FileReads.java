@@ -1,6 +1,7 @@
 package io.moorage.api.files;
 
 import io.javalin.http.Context;
+import io.moorage.admin.audit.ContentCheck;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.history.StateSelector;
@@ -30,7 +31,6 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** GET and HEAD of files, lists of directories, and the list of files that have lost bytes. */
 public final class FileReads {
@@ -211,7 +211,11 @@ public final class FileReads {
                         page.entries().stream().map(FileReads::unreadable).toList(),
                         !page.next().isEmpty(),
                         page.next(),
-                        page.silent()));
+                        page.silent(),
+                        page.kept().stream()
+                                .map(kept ->
+                                        new CheckReport.DamagedVersion(unreadable(kept.getEntry()), kept.getWhere()))
+                                .toList()));
     }
 
     /** Checks the volume's entries, reference counts and extents against each other; repairs differences with ?repair=true. */
@@ -232,8 +236,20 @@ public final class FileReads {
                         check.unreadableKeys(),
                         references.getMisfits(),
                         references.getMisfitKeysList(),
-                        Stream.concat(references.getFaultsList().stream(), check.coldFaults().stream())
-                                .toList()));
+                        check.faults()));
+    }
+
+    /** Makes the storage nodes read the next part of the volume's contents. */
+    public void checkContents(HttpExchange exchange) throws IOException {
+        ContentCheck step = volumes.checkContents(exchange, exchange.pathParam("volume"), exchange.query("startAfter"));
+        exchange.json(
+                200,
+                new CheckReport.Contents(
+                        step.bytes(),
+                        step.badCopies(),
+                        step.skipped(),
+                        !step.next().isEmpty(),
+                        step.next()));
     }
 
     private static CheckReport.DamagedFile unreadable(Entry entry) {

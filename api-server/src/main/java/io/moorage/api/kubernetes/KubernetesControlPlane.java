@@ -1,6 +1,7 @@
 package io.moorage.api.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Condition;
+import io.moorage.admin.audit.ContentCheck;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.ControlPlane.Maintenance;
@@ -257,6 +258,11 @@ public final class KubernetesControlPlane implements ControlPlane {
     @Override
     public VolumeCheck check(VolumeRef volume, boolean repair) {
         return VolumeCheck.run(client, volume, repair);
+    }
+
+    @Override
+    public ContentCheck checkContents(VolumeRef volume, String startAfter) {
+        return ContentCheck.step(client, volume, startAfter);
     }
 
     @Override

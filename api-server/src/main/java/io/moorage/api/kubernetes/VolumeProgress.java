@@ -33,7 +33,8 @@ final class VolumeProgress {
         // The operator also reports a generation as observed if it cannot reach the volume.
         return VolumeResources.condition(volume, Moorage.PROGRESSING)
                 .filter(progressing -> "True".equals(progressing.getStatus()))
-                .or(() -> VolumeResources.ready(volume).filter(ready -> "False".equals(ready.getStatus())))
+                .or(() -> VolumeResources.ready(volume)
+                        .filter(ready -> "False".equals(ready.getStatus()) && !Moorage.isServing(ready)))
                 .map(Condition::getMessage);
     }
 

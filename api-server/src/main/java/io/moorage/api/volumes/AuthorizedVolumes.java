@@ -1,5 +1,6 @@
 package io.moorage.api.volumes;
 
+import io.moorage.admin.audit.ContentCheck;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.api.http.HttpExchange;
@@ -117,5 +118,11 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
     public VolumeCheck check(HttpExchange exchange, String volume, boolean repair) {
         exchange.authorizer().check(Authorizer.Permission.MANAGE, Authorizer.Scope.below(volume, ""));
         return volumes.check(volume, repair);
+    }
+
+    /** Verifies a part of a volume's contents, for a caller who may manage all of it. */
+    public ContentCheck checkContents(HttpExchange exchange, String volume, String startAfter) {
+        exchange.authorizer().check(Authorizer.Permission.MANAGE, Authorizer.Scope.below(volume, ""));
+        return volumes.checkContents(volume, startAfter);
     }
 }

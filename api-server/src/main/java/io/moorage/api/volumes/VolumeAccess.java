@@ -1,5 +1,6 @@
 package io.moorage.api.volumes;
 
+import io.moorage.admin.audit.ContentCheck;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.control.ControlPlane;
 import io.moorage.api.errors.Problem;
@@ -63,5 +64,10 @@ public record VolumeAccess(
     /** @throws MoorageException VOLUME_NOT_FOUND */
     public VolumeCheck check(String volume, boolean repair) {
         return plane.check(store(volume).volume(), repair);
+    }
+
+    /** @throws MoorageException VOLUME_NOT_FOUND */
+    public ContentCheck checkContents(String volume, String startAfter) {
+        return plane.checkContents(store(volume).volume(), startAfter);
     }
 }

@@ -7,6 +7,7 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.Clients;
+import io.moorage.crds.Moorage;
 import io.moorage.sdk.ClusterClient;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
@@ -315,7 +316,9 @@ public final class LocalClusterClient {
         }
         boolean current = resource.at("/status/observedGeneration").asLong()
                 == resource.at("/metadata/generation").asLong();
-        if (isTrue(resource, "Ready") && current) {
+        boolean isServing = isTrue(resource, "Ready")
+                || condition(resource, "Ready").path("reason").asText().equals(Moorage.DATA_UNAVAILABLE);
+        if (isServing && current) {
             return "";
         }
         String message = message(resource, "Ready");

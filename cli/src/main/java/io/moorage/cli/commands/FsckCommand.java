@@ -4,8 +4,12 @@ import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
+import io.moorage.protocol.ByteSize;
+import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.CheckReport;
 import java.io.IOException;
+import java.util.Set;
+import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -16,19 +20,29 @@ import picocli.CommandLine.Parameters;
             "Checks a volume while it is in use: its entries, the reference counts of their data, and the data that each group"
                     + " of storage nodes stores for it.",
             "",
-            "It reads the whole namespace, about a million entries per second, but no file contents; those are verified"
-                    + " whenever they are read, and by scrubs. It names the first 100 files that have lost bytes;"
-                    + " `moorage volume unreadable` lists all. Ends with status 4 if something is wrong."
+            "First the storage nodes read all copies and shards of its contents, as fast as one disk allows. It then names the first"
+                    + " 100 files that cannot be read, also in snapshots, history, noncurrent versions and uploads;"
+                    + " `moorage volume unreadable` lists all. Ends with status 4 if something is wrong, or could not be checked."
         })
 public final class FsckCommand extends CliCommand {
     @Parameters(paramLabel = "VOLUME", description = "name of the volume")
     private String volume;
 
-    @Option(names = "--repair", description = "repair differences between groups; without it nothing is changed")
+    @Option(
+            names = "--repair",
+            description = "repair differences between groups. Damaged copies are repaired in any case")
     private boolean repair;
+
+    @Option(
+            names = "--quick",
+            description = "do not read the contents; damage then counts only if a read or a scrub has found it")
+    private boolean quick;
 
     @Override
     protected ExitCode run() throws IOException {
+        if (!quick) {
+            readContents();
+        }
         CheckReport result = session.client().volumes().check(volume, repair);
         long lost = result.lostExtents();
         long leftOver = result.leftOverExtents();
@@ -64,10 +78,44 @@ public final class FsckCommand extends CliCommand {
         if (lost + leftOver > 0 && !isMended || !result.faults().isEmpty()) {
             throw Failure.of(
                     ExitCode.CONFLICT,
-                    "volume " + volume + " has differences"
-                            + (repair ? "" : "; `moorage fsck --repair " + volume + "` repairs those between groups"));
+                    "volume " + volume + (result.faults().isEmpty() ? " has differences" : " has faults")
+                            + (repair || lost + leftOver == 0
+                                    ? ""
+                                    : "; `moorage fsck --repair " + volume + "` repairs those between groups"));
         }
         return ExitCode.DONE;
+    }
+
+    private void readContents() throws IOException {
+        long bytes = 0;
+        long badCopies = 0;
+        Set<String> skipped = new TreeSet<>();
+        try (ProgressLine line = new ProgressLine(session)) {
+            CheckReport.Contents part;
+            String after = "";
+            do {
+                part = session.client().volumes().checkContents(volume, after);
+                bytes += part.bytes();
+                badCopies += part.badCopies();
+                skipped.addAll(part.skipped());
+                after = part.next();
+                if (part.truncated()) {
+                    line.show("reading the contents, which --quick leaves out: " + ByteSize.format(bytes));
+                }
+            } while (part.truncated());
+        } catch (ApiException e) {
+            if (!Failure.of(e).problem().equals("not-found")) {
+                throw e;
+            }
+            session.warn("the contents were not read, because the API server runs an earlier release");
+            return;
+        }
+        session.info("read " + ByteSize.format(bytes) + " of contents");
+        if (badCopies > 0) {
+            session.warn(Units.count(badCopies, "copy or shard is", "copies or shards are")
+                    + " damaged or missing; the nodes repair what they can");
+        }
+        skipped.forEach(why -> session.warn("not all copies were read: " + why));
     }
 
     private void report(long extents, String problem) {

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -367,17 +368,19 @@ public final class VolumeCommands extends CliCommand.Group {
         @Override
         protected ExitCode run() throws IOException {
             List<CheckReport.DamagedFile> files = new ArrayList<>();
+            List<CheckReport.DamagedVersion> kept = new ArrayList<>();
             Set<String> silent = new TreeSet<>();
             CheckReport.Unreadable page;
             String after = "";
             do {
                 page = session.client().volumes().unreadable(name, after);
                 page.items().forEach(files::add);
+                kept.addAll(Objects.requireNonNullElse(page.kept(), List.of()));
                 page.silent().forEach(node -> silent.add(node));
                 after = page.next();
             } while (page.truncated());
             if (session.json()) {
-                session.printJson(Map.of("items", files, "silent", silent));
+                session.printJson(Map.of("items", files, "kept", kept, "silent", silent));
                 return ExitCode.DONE;
             }
             if (!files.isEmpty()) {
@@ -387,6 +390,7 @@ public final class VolumeCommands extends CliCommand.Group {
                 session.print(table);
             }
             session.info(Units.count(files.size(), "file", "files") + " of volume " + name + " cannot be read");
+            kept.forEach(each -> session.info(each.file().key() + " cannot be read in " + each.where()));
             if (!silent.isEmpty()) {
                 session.info("These nodes did not answer; they may have some of the missing bytes: "
                         + String.join(", ", silent));

@@ -159,10 +159,7 @@ public final class ClusterSnapshot {
      * it lacks a leader or a replica. Empty if all is well.
      */
     public Optional<String> problemOfData(Volume volume) {
-        return Stream.concat(
-                        ColdPlaces.inGroups(volume).stream().map(ExtentPlacement::getGroupId),
-                        volume.getLenderGroupsList().stream())
-                .map(id -> current(GroupId.of(id)))
+        return dataGroups(volume)
                 .flatMap(id -> {
                     Optional<GroupSnapshot> group = group(id);
                     Optional<String> problem = group.isEmpty()
@@ -171,6 +168,27 @@ public final class ClusterSnapshot {
                     return problem.map(why -> "group " + id + " stores part of its data, and " + why).stream();
                 })
                 .findFirst();
+    }
+
+    /** Explains that files of a volume may be unreadable now, and how to find them; see {@link GroupSnapshot#possibleLoss}. */
+    public Optional<String> possibleLoss(GroupId home, Volume volume) {
+        boolean hasExtents = volume.getUsage().getExtents() + volume.getBorrowedExtents() > 0 || volume.hasCopying();
+        return Stream.concat(hasExtents ? Stream.of(current(home)) : Stream.empty(), dataGroups(volume))
+                .flatMap(id -> group(id)
+                        .map(GroupSnapshot::possibleLoss)
+                        .orElse(Optional.of("no storage node that answers has group " + id))
+                        .stream())
+                .findFirst()
+                .map(why -> "files may be unreadable: " + why + "; `moorage fsck "
+                        + volume.getSpec().getName() + "` names them");
+    }
+
+    /** Returns the groups other than its home group that store extents of a volume, or of its lenders. */
+    Stream<GroupId> dataGroups(Volume volume) {
+        return Stream.concat(
+                        ColdPlaces.inGroups(volume).stream().map(ExtentPlacement::getGroupId),
+                        volume.getLenderGroupsList().stream())
+                .map(id -> current(GroupId.of(id)));
     }
 
     /** Only a group between two sizes lacks a member for the volume. Data in a group of another size is relocated instead. */

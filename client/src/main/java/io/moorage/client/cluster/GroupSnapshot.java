@@ -298,6 +298,31 @@ public final class GroupSnapshot {
     }
 
     /**
+     * Explains in a clause that some of the group's bytes may be unreadable now: too many members do not answer, or lack extents that
+     * they cannot fetch. Members that are still fetching or checking their extents do not count as lacking; see {@link #problem} for those.
+     */
+    public Optional<String> possibleLoss() {
+        if (code().isEmpty()) {
+            return memberIds().stream().anyMatch(this::mayHaveAll)
+                    ? Optional.empty()
+                    : Optional.of("no replica of group " + id + " that answers has all its data");
+        }
+        long slots = description.getRedundancy().getSlotsList().stream()
+                .filter(slot -> mayHaveAll(slot.getOwner()) || mayHaveAll(slot.getSuccessor()))
+                .count();
+        int needed = code().orElseThrow().data();
+        return slots >= needed || shards().orElseThrow().isEmpty()
+                ? Optional.empty()
+                : Optional.of("group " + id + " has at most " + slots + " complete shards, and reads need " + needed);
+    }
+
+    private boolean mayHaveAll(String nodeId) {
+        return memberIds().contains(nodeId)
+                && is(ReplicaHealth.VOTING, nodeId)
+                && replicas.get(nodeId).getUnavailableExtents() == 0;
+    }
+
+    /**
      * Whether a majority of healthy members remains when any one member stops. Always true for a group of one, so that its node can be
      * restarted at all. A striped group must also have all its shards.
      */

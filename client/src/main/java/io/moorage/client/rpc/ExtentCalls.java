@@ -20,10 +20,13 @@ import io.moorage.protocol.v1.ExtentOwner;
 import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.ExtentServiceGrpc.ExtentServiceFutureStub;
 import io.moorage.protocol.v1.FindMissingRequest;
+import io.moorage.protocol.v1.FindMissingResponse;
 import io.moorage.protocol.v1.ListDoubtfulRequest;
 import io.moorage.protocol.v1.ListDoubtfulResponse;
 import io.moorage.protocol.v1.ListExtentsRequest;
 import io.moorage.protocol.v1.ListExtentsResponse;
+import io.moorage.protocol.v1.ListIncompleteRequest;
+import io.moorage.protocol.v1.ListIncompleteResponse;
 import io.moorage.protocol.v1.ListOwnersRequest;
 import io.moorage.protocol.v1.ListReleasesRequest;
 import io.moorage.protocol.v1.Member;
@@ -156,6 +159,22 @@ public final class ExtentCalls {
                 .addAllExtents(extents)
                 .build();
         return call(member, TIMEOUT_SECONDS, stub -> stub.findMissing(request)).getExtentsList();
+    }
+
+    /** Makes a member read its copies or shards of extents, and returns the damaged and missing ones. */
+    public FindMissingResponse verify(Member member, GroupId group, long volume, List<Extent> extents) {
+        FindMissingRequest request = FindMissingRequest.newBuilder()
+                .setVerify(true)
+                .setGroupId(group.toBytes())
+                .setVolumeId(volume)
+                .addAllExtents(extents)
+                .build();
+        return call(member, TIMEOUT_SECONDS, stub -> stub.findMissing(request));
+    }
+
+    /** Asks a member of a volume's home group for entries whose extents it lacks, or that are in the places which the request names. */
+    public ListIncompleteResponse listIncomplete(Member member, ListIncompleteRequest request) {
+        return call(member, TIMEOUT_SECONDS, stub -> stub.listIncomplete(request));
     }
 
     /** Waits until every member of a data group has good copies of extents. Fails at once if one does not answer. */

@@ -124,7 +124,7 @@ final class DriverResources {
         return last;
     }
 
-    /** Returns the message of the condition Ready unless it is true. */
+    /** Returns the message of the condition Ready unless requests are served. */
     static Optional<String> unlessReady(@Nullable List<Condition> conditions) {
         Optional<Condition> ready = Stream.ofNullable(conditions)
                 .flatMap(List::stream)
@@ -133,7 +133,7 @@ final class DriverResources {
         if (ready.isEmpty()) {
             return Optional.of("the operator has not seen it; check that the operator runs");
         }
-        return ready.filter(condition -> !condition.getStatus().equals("True"))
+        return ready.filter(condition -> !Moorage.isServing(condition))
                 .map(condition -> condition.getReason() + ": " + condition.getMessage());
     }
 

@@ -55,14 +55,17 @@ final class ClusterConditions {
     }
 
     /**
-     * Ready: every group has a leader, and an API server answers. A cluster that is Ready stays so while it gets more
+     * Ready: every group has a leader, none may have lost data, and an API server answers. A cluster that is Ready stays so while it gets more
      * groups, because nothing is stored in them yet.
      */
     private static void setReady(
             StatusConditions conditions, ClusterRound round, Optional<Deployment> api, Optional<String> podProblem) {
         List<DesiredGroup> groups = round.plan.desired();
         StorageClusterStatus previous = round.cluster.getStatus();
-        boolean wasReady = previous != null && StatusConditions.isTrue(previous.conditions(), Moorage.READY);
+        boolean wasReady = previous != null
+                && StatusConditions.find(previous.conditions(), Moorage.READY)
+                        .filter(Moorage::isServing)
+                        .isPresent();
         List<GroupId> leaderless = groups.stream()
                 .map(DesiredGroup::id)
                 .filter(group -> !round.snapshot.hasLeader(group))
@@ -88,6 +91,9 @@ final class ClusterConditions {
         Optional<Explanation> blocker = round.nodeRefusal
                 .map(why -> new Explanation(PodRefusals.REASON, why))
                 .or(() -> findBlocker(round).filter(any -> round.nodePods.isEmpty() || round.tls == null));
+        Optional<String> loss = round.snapshot.ledGroups().stream()
+                .flatMap(group -> group.possibleLoss().stream())
+                .findFirst();
         if (!leaderless.isEmpty() && blocker.isPresent()) {
             conditions.set(Moorage.READY, false, blocker.get());
         } else if (!leaderless.isEmpty()) {
@@ -105,6 +111,13 @@ final class ClusterConditions {
                     false,
                     "ApiNotReady",
                     PodProblems.first(round.apiPods, List.of()).orElse("no API server is ready"));
+        } else if (loss.isPresent()) {
+            conditions.set(
+                    Moorage.READY,
+                    false,
+                    Moorage.DATA_UNAVAILABLE,
+                    "requests are served, but files may be unreadable: " + loss.get()
+                            + "; see the conditions of the Volumes");
         } else {
             conditions.set(
                     Moorage.READY,

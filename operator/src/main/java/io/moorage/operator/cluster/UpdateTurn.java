@@ -197,7 +197,7 @@ record UpdateTurn(Optional<String> waitsFor, String release, String updatingTo) 
     private static boolean isDown(StorageCluster cluster, Instant now) {
         return Optional.ofNullable(cluster.getStatus())
                 .flatMap(status -> StatusConditions.find(status.conditions(), Moorage.READY))
-                .map(ready -> !ready.getStatus().equals("True")
+                .map(ready -> !Moorage.isServing(ready)
                         && !Instant.parse(ready.getLastTransitionTime())
                                 .plus(DOWN_AFTER)
                                 .isAfter(now))

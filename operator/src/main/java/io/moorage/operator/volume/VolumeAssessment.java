@@ -1,6 +1,7 @@
 package io.moorage.operator.volume;
 
 import io.moorage.admin.placement.MisplacedExtents;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.Volume;
@@ -20,7 +21,7 @@ import java.util.Optional;
  *
  * @param group the group that holds the volume or will hold it; empty if unknown
  * @param volume as the storage nodes report it; empty if it does not exist yet or does not answer
- * @param ready status of the condition Ready, explained by {@code readiness}
+ * @param ready whether it serves requests, explained by {@code readiness}
  * @param progressing what is being changed
  * @param degraded how the volume differs from its spec
  * @param next when to reconcile again
@@ -110,6 +111,13 @@ record VolumeAssessment(
                 ? ""
                 : "; " + volume.getTree().getMisfits()
                         + " keys did not fit into its tree, and `moorage fsck` lists those that mounts do not show";
+    }
+
+    /** Explains that the volume serves requests, but some of its files may be unreadable. */
+    Optional<Explanation> possibleLoss() {
+        return volume.filter(found -> ready)
+                .flatMap(found -> group.flatMap(home -> home.cluster().possibleLoss(home.id(), found)))
+                .map(why -> new Explanation(Moorage.DATA_UNAVAILABLE, "it serves requests, but " + why));
     }
 
     /** Adds a setting that is not applied. Its reason comes first, because API servers tell by it whether a change is done. */

@@ -65,6 +65,6 @@ final class VolumeCoding {
     }
 
     private static Tolerance tolerance(LossTolerance losses) {
-        return new Tolerance(losses.disks(), losses.zones());
+        return new Tolerance(losses.disks(), losses.machines(), losses.zones());
     }
 }

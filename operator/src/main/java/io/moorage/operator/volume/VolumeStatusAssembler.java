@@ -102,7 +102,8 @@ final class VolumeStatusAssembler {
                 volume.getStatus() == null ? null : volume.getStatus().conditions(),
                 volume.getMetadata().getGeneration(),
                 now);
-        conditions.set(Moorage.READY, assessment.ready(), assessment.readiness());
+        Optional<Explanation> loss = assessment.possibleLoss();
+        conditions.set(Moorage.READY, assessment.ready() && loss.isEmpty(), loss.orElse(assessment.readiness()));
         conditions.set(
                 Moorage.PROGRESSING,
                 assessment.progressing().isPresent(),

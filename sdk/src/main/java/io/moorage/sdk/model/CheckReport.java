@@ -2,6 +2,7 @@ package io.moorage.sdk.model;
 
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a check of a volume's entries, reference counts and extents has found.
@@ -10,7 +11,7 @@ import org.jspecify.annotations.NullMarked;
  * @param leftOverExtents extents that other groups have held for more than a day, and that nothing refers to
  * @param unreadableKeys the first 100 files with bytes that no replica can provide
  * @param misfits number of keys that do not fit into the tree of a mountable volume
- * @param faults wrong reference counts and usage counters; at most 100
+ * @param faults wrong reference counts and usage counters, unreadable earlier versions, and what could not be checked; at most 100 of each
  */
 @NullMarked
 public record CheckReport(
@@ -30,8 +31,33 @@ public record CheckReport(
      * The files in a part of a volume that have lost bytes on all replicas.
      *
      * @param silent replicas that did not answer, and may have the lost bytes
+     * @param kept the same as {@code items} for snapshots, history, noncurrent versions and uploads; null from servers that do not search these
      */
-    public record Unreadable(List<DamagedFile> items, boolean truncated, String next, List<String> silent) {}
+    public record Unreadable(
+            List<DamagedFile> items,
+            boolean truncated,
+            String next,
+            List<String> silent,
+            @Nullable List<DamagedVersion> kept) {
+        public Unreadable(List<DamagedFile> items, boolean truncated, String next, List<String> silent) {
+            this(items, truncated, next, silent, List.of());
+        }
+    }
+
+    /**
+     * An earlier or unfinished version of a file that has lost bytes. The current version may be intact.
+     *
+     * @param where such as "snapshot 'daily'"
+     */
+    public record DamagedVersion(DamagedFile file, String where) {}
+
+    /**
+     * What the storage nodes have found when they read a part of a volume's contents.
+     *
+     * @param badCopies copies and shards that are damaged or missing. The nodes repair them if they can
+     * @param skipped nodes that have not read their part, and why
+     */
+    public record Contents(long bytes, long badCopies, List<String> skipped, boolean truncated, String next) {}
 
     /** A file that has lost bytes. */
     public record DamagedFile(String key, long size, @AsText long version, long lostBytes) {}

@@ -59,13 +59,23 @@ public record VolumeInfo(
      */
     public record Redundancy(@Nullable String code, long codedBytes, long savedBytes, Losses bytes, Losses names) {}
 
-    /** So many disks, or so many whole zones. */
-    public record Losses(int disks, int zones) {
-        /** Returns a text such as "2 disks or 1 zone". */
+    /**
+     * So many disks, or so many whole machines, or so many whole zones.
+     *
+     * @param machines 0 from servers that do not count them
+     */
+    public record Losses(int disks, int zones, int machines) {
+        public Losses(int disks, int zones) {
+            this(disks, zones, 0);
+        }
+
+        /** Returns a text such as "2 disks, 1 machine or 0 zones". */
         public String text() {
-            return disks
-                    + (disks == 1 ? " disk" : " disks")
-                    + (zones == 0 ? "" : " or " + zones + (zones == 1 ? " zone" : " zones"));
+            return count(disks, "disk") + ", " + count(machines, "machine") + " or " + count(zones, "zone");
+        }
+
+        private static String count(int number, String noun) {
+            return number + " " + noun + (number == 1 ? "" : "s");
         }
     }
 

@@ -21,9 +21,17 @@ import java.util.regex.Pattern;
 public record NodeConfig(
         Node node, Storage storage, Network network, Tls tls, Raft raft, Memory memory, Extents extents, Scrub scrub) {
     private static final Pattern LABEL = Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
-    /** Variables that other storage systems use, and the ones that win over them. */
-    private static final Map<String, String> ALIASES =
-            Map.of("STORAGE_ROOT", "MOORAGE_STORAGE_DIRECTORY", "NODE_ID", "MOORAGE_NODE_NAME");
+    /**
+     * Variables that other storage systems use, and the ones that win over them. The operator sets MOORAGE_MACHINE, because earlier
+     * releases refuse to start with an unknown variable of the section "node".
+     */
+    private static final Map<String, String> ALIASES = Map.of(
+            "STORAGE_ROOT",
+            "MOORAGE_STORAGE_DIRECTORY",
+            "NODE_ID",
+            "MOORAGE_NODE_NAME",
+            "MOORAGE_MACHINE",
+            "MOORAGE_NODE_MACHINE");
 
     private static final String BIND = "0.0.0.0";
     private static final long MIB = 1024L * 1024;
@@ -31,8 +39,9 @@ public record NodeConfig(
     /**
      * @param name stable name of the node, a DNS label; in Kubernetes the pod's name
      * @param zone failure domain; empty if unknown
+     * @param machine failure domain within the zone; empty if unknown
      */
-    public record Node(String name, String zone) {}
+    public record Node(String name, String zone, String machine) {}
 
     /**
      * @param directory all data of the node; locked by the process that uses it
@@ -126,7 +135,7 @@ public record NodeConfig(
 
     private static NodeConfig build(ConfigSource settings) {
         return new NodeConfig(
-                new Node(name(settings), settings.text("node.zone", "")),
+                new Node(name(settings), settings.text("node.zone", ""), settings.text("node.machine", "")),
                 new Storage(directory(settings), settings.size("storage.reserve-bytes", 0, MIB, Long.MAX_VALUE), (int)
                         settings.number(
                                 "storage.max-format",

@@ -19,9 +19,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -61,6 +63,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
     private final BooleanSupplier isWorking;
     private final MissingExtents missing = new MissingExtents(System::nanoTime);
     private final ExtentReaper reaper;
+    private final DamagedExtents damaged;
     private final AtomicLong repaired = new AtomicLong();
     private final long createdMs;
     private ExtentStore extents;
@@ -84,6 +87,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
             BooleanSupplier isWorking) {
         this.group = group;
         this.releasedFile = directory.resolve("released-extents");
+        this.damaged = new DamagedExtents(directory.resolve("damaged-extents"));
         this.resources = resources;
         this.members = members;
         this.store = store;
@@ -97,6 +101,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
         extents = opened;
         share = presentShare();
         reaper.load(releasedFile, this::storedLength);
+        damaged.load();
         resources.maintenance().execute(this::audit);
     }
 
@@ -139,6 +144,10 @@ final class ExtentReconciler implements DownloadPool.Queue {
     /** Number of extents that have to be downloaded. */
     int missing() {
         return missing.overdue();
+    }
+
+    long unavailable() {
+        return missing.unavailable();
     }
 
     String describeMissing() {
@@ -255,8 +264,22 @@ final class ExtentReconciler implements DownloadPool.Queue {
         }
     }
 
+    /** See {@link Replica#verify}. */
+    void verify(ExtentKey extent) throws IOException {
+        Share present = share;
+        Optional<ExtentLocation> stored = present.isNothing() ? Optional.empty() : extents.find(present.keyOf(extent));
+        if (stored.isPresent()) {
+            try {
+                read(present.keyOf(extent), 0, stored.get().length(), true, (bytes, crc) -> {});
+            } catch (IOException e) {
+                LOG.warn("group {}: cannot read extent {}: {}", group, extent, e.toString());
+            }
+        }
+    }
+
     /** The download looks up the whole extent. A scrub calls this with an open view, and a second one could deadlock. */
     private void scheduleRepair(ExtentKey key) throws IOException {
+        damaged.add(key);
         ExtentKey extent = share.extentOf(key);
         extents.find(key)
                 .ifPresent(at -> missing.add(
@@ -291,6 +314,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
             audited = null;
         }
         missing.clearOverflow();
+        recheckDamaged(present);
         try (Replica.Reading reading = readNow.get()) {
             reading.view().forEachExtent(extent -> {
                 try {
@@ -316,6 +340,25 @@ final class ExtentReconciler implements DownloadPool.Queue {
                 LOG.warn("group {}: audit of extents failed and will be repeated: {}", group, e.toString());
             }
         }
+    }
+
+    /** Reads the extents again that were found damaged and are not queued. They were repaired, freed, or found before a restart. */
+    private void recheckDamaged(Share present) {
+        Set<ExtentKey> gone = new HashSet<>();
+        for (ExtentKey key : damaged.all()) {
+            ExtentKey extent = present.extentOf(key);
+            try {
+                if (!missing.contains(extent) && isWorking.getAsBoolean()) {
+                    verify(extent);
+                    if (!missing.contains(extent) && !present.isNothing() && isWorking.getAsBoolean()) {
+                        gone.add(key);
+                    }
+                }
+            } catch (IOException e) {
+                LOG.warn("group {}: cannot look up extent {}: {}", group, key, e.toString());
+            }
+        }
+        damaged.removeAll(gone);
     }
 
     /**

@@ -198,11 +198,16 @@ final class MissingExtents {
         return downloads.values().stream().filter(item -> item.isMissing(now));
     }
 
-    /** Explains the {@link #overdue} extents in a clause. */
-    synchronized String describe() {
-        long unavailable = overdueDownloads()
+    /** Number of extents that are in use, and whose download has failed. */
+    synchronized long unavailable() {
+        return downloads.values().stream()
                 .filter(item -> item.state == State.UNAVAILABLE)
                 .count();
+    }
+
+    /** Explains the {@link #overdue} extents in a clause. */
+    synchronized String describe() {
+        long unavailable = unavailable();
         long unknown = overdueDownloads()
                 .filter(item -> item.state == State.DOUBTFUL || item.state == State.UNUSED)
                 .count();

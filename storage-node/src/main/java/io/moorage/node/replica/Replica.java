@@ -339,6 +339,11 @@ public final class Replica {
         }
     }
 
+    /** Reads this replica's copy or shard of an extent past the page cache, so that it counts as missing if it is damaged. */
+    public void verify(ExtentKey extent) throws IOException {
+        reconciler.verify(extent);
+    }
+
     /** Returns the extents of a volume of which this replica is known to have no good copy. */
     public List<GroupStore.ExtentRef> missingOf(long volume) {
         return reconciler.missingOf(volume);
@@ -430,6 +435,11 @@ public final class Replica {
     /** Extents that have to be downloaded from other members. */
     public long missingExtents() {
         return reconciler.missing();
+    }
+
+    /** Those of the {@link #missingExtents} that are in use, and that the other members could not deliver. */
+    public long unavailableExtents() {
+        return reconciler.unavailable();
     }
 
     /** Bytes that the replica has to store for its {@link #missingExtents}. */

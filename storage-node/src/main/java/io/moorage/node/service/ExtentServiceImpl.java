@@ -21,7 +21,6 @@ import io.moorage.protocol.v1.CheckReferencesRequest;
 import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.DiscardExtentsRequest;
 import io.moorage.protocol.v1.DiscardExtentsResponse;
-import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.FindMissingRequest;
@@ -47,10 +46,7 @@ import io.moorage.protocol.v1.WriteExtentResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.InstantSource;
-import java.util.List;
-import java.util.Set;
 import java.util.concurrent.Executor;
 
 /** Writes, reads and frees extents of this node's replicas, and lists entries whose extents are missing here. */
@@ -159,8 +155,7 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
         long deadline = GrpcCalls.deadline();
         GrpcCalls.answer(executor, observer, () -> {
             Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
-            return new IncompleteEntries(replica, request.getVolumeId(), request.getLostList())
-                    .after(request.getStartAfter(), deadline);
+            return new IncompleteEntries(replica, request).list(deadline);
         });
     }
 
@@ -204,13 +199,15 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
                                 Extent.newBuilder().setIdHigh(extent.idHigh()).setIdLow(extent.idLow())));
             }
             for (Extent extent : request.getExtentsList()) {
-                if (replica.isMissing(
-                        new ExtentKey(request.getVolumeId(), extent.getIdHigh(), extent.getIdLow()),
-                        request.getMinAgeMs())) {
+                ExtentKey key = new ExtentKey(request.getVolumeId(), extent.getIdHigh(), extent.getIdLow());
+                if (request.getVerify()) {
+                    replica.verify(key);
+                }
+                if (replica.isMissing(key, request.getMinAgeMs())) {
                     missing.addExtents(extent);
                 }
             }
-            return missing.build();
+            return missing.setVerified(request.getVerify()).build();
         });
     }
 
@@ -287,72 +284,5 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
 
     private static ExtentKey keyOf(Extent held) {
         return new ExtentKey(held.getOwnerId(), held.getIdHigh(), held.getIdLow());
-    }
-
-    /** Finds entries of a volume with extents that this replica lacks, or that are lost in another group. One call reads a bounded part of the volume. */
-    private static final class IncompleteEntries {
-        /** Entries that one call reads. */
-        private static final int MAX_ENTRIES = 10_000;
-        /** Size of an answer; the last entry may exceed it. */
-        private static final long MAX_BYTES = 1 << 20;
-
-        private final Replica replica;
-        private final long volume;
-        private final Set<Extent> lost;
-        private final ListIncompleteResponse.Builder found = ListIncompleteResponse.newBuilder();
-        private int entries;
-        private long bytes;
-
-        private IncompleteEntries(Replica replica, long volume, List<Extent> lost) {
-            this.replica = replica;
-            this.volume = volume;
-            this.lost = Set.copyOf(lost);
-        }
-
-        private ListIncompleteResponse after(String startAfter, long deadlineNanos) throws IOException {
-            try (Replica.Reading reading = replica.read(0, deadlineNanos)) {
-                return found.setNext(reading.view().forEachEntry(volume, startAfter, this::add))
-                        .build();
-            } catch (UncheckedIOException e) {
-                throw e.getCause();
-            }
-        }
-
-        /** Adds the entry if it is incomplete. Returns whether to read on. */
-        private boolean add(Entry entry) {
-            Entry.Builder incomplete = Entry.newBuilder();
-            for (Extent extent : entry.getExtentsList()) {
-                if (!extent.getInline() && !extent.getHole() && isMissing(extent)) {
-                    incomplete.addExtents(extent);
-                }
-            }
-            if (incomplete.getExtentsCount() > 0) {
-                Entry built = incomplete
-                        .setKey(entry.getKey())
-                        .setVersion(entry.getVersion())
-                        .setSize(entry.getSize())
-                        .build();
-                found.addEntries(built);
-                bytes += built.getSerializedSize();
-            }
-            return ++entries < MAX_ENTRIES && bytes < MAX_BYTES;
-        }
-
-        private boolean isMissing(Extent extent) {
-            if (!extent.getGroupId().isEmpty()) {
-                Extent.Builder place =
-                        Extent.newBuilder().setGroupId(extent.getGroupId()).setOwnerId(extent.getOwnerId());
-                return lost.contains(place.build())
-                        || lost.contains(place.setIdHigh(extent.getIdHigh())
-                                .setIdLow(extent.getIdLow())
-                                .build());
-            }
-            try {
-                long owner = extent.getOwnerId() == 0 ? volume : extent.getOwnerId();
-                return replica.isMissing(new ExtentKey(owner, extent.getIdHigh(), extent.getIdLow()));
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
     }
 }

@@ -122,6 +122,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
                 .setDiskId(space.diskId(network.host()))
                 .setStartedAtMs(startedAtMs)
                 .setZone(config.node().zone())
+                .setMachine(config.node().machine())
                 .setState(
                         stopping
                                 ? NodeState.NODE_STATE_STOPPING

@@ -226,6 +226,12 @@ public final class StoreView implements AutoCloseable {
         return "";
     }
 
+    /** Opens the records of a volume that {@link #forEachEntry} leaves out. @throws Refusal VOLUME_NOT_FOUND */
+    public KeptEntries keptEntries(long id) {
+        Volume volume = requireVolume(id);
+        return new KeptEntries(reader(id), id, retained(volume));
+    }
+
     /** Returns an entry whose extents say where they are. It takes a look-up for each extent in extent files. */
     public Entry locate(long volume, Entry entry) {
         return ExtentReferences.locate(reader(volume), volume, entry);

@@ -200,6 +200,8 @@ class ColdTierTest {
                 .singleElement()
                 .asString()
                 .contains("lacks objects");
+        assertThat(VolumeCheck.run(operator, volume.volume(), false).unreadableKeys())
+                .containsExactly("secret-name");
         passUntil(() -> status().problem() != null);
         assertThat(metrics.get("moorage.cold.store.healthy").gauge().value()).isZero();
     }

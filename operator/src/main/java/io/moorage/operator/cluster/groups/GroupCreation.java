@@ -1,6 +1,7 @@
 package io.moorage.operator.cluster.groups;
 
 import io.moorage.admin.membership.MembershipPolicy;
+import io.moorage.admin.membership.Spread;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
@@ -21,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Plans which groups to create now, and on which nodes. A group is created only when every storage node answers and
@@ -127,13 +129,14 @@ final class GroupCreation {
                 .toList();
     }
 
-    /** Spreads the members over zones, then over the nodes with the fewest replicas. */
+    /** Gives the members the safest {@link Spread}, and among equals the nodes with the fewest replicas. */
     private NewGroup newGroup(DesiredGroup desired) {
         List<NodeInfo> chosen = new ArrayList<>();
         List<NodeInfo> candidates = new ArrayList<>(candidates());
         while (chosen.size() < desired.replicas()) {
             NodeInfo next = candidates.stream()
-                    .min(Comparator.<NodeInfo>comparingLong(info -> countInSameZone(chosen, info))
+                    .min(Comparator.<NodeInfo, Spread>comparing(info -> Spread.of(
+                                    desired.id(), desired.replicas(), Stream.concat(chosen.stream(), Stream.of(info))))
                             .thenComparingInt(info -> replicaCounts.getOrDefault(info.getId(), 0))
                             .thenComparing(NodeInfo::getName))
                     .orElseThrow();
@@ -156,14 +159,6 @@ final class GroupCreation {
         Collections.rotate(
                 addresses, -1 - members.stream().map(Member::getNodeId).toList().indexOf(leader));
         return new NewGroup(desired.id(), addresses, members);
-    }
-
-    private static long countInSameZone(List<NodeInfo> chosen, NodeInfo info) {
-        return info.getZone().isEmpty()
-                ? 0
-                : chosen.stream()
-                        .filter(other -> other.getZone().equals(info.getZone()))
-                        .count();
     }
 
     /**

@@ -127,6 +127,7 @@ final class StorageNodeStatefulSet {
                                 "MOORAGE_NODE_ZONE",
                                 "metadata.labels['"
                                         + cluster.getSpec().placement().zoneKey() + "']"),
+                        field("MOORAGE_MACHINE", "spec.nodeName"),
                         value("MOORAGE_NETWORK_HOST", Names.host(cluster, "$(MOORAGE_NODE_NAME)")),
                         value(
                                 PodTemplates.JAVA_OPTIONS,

@@ -57,6 +57,7 @@ public record ReplicaStatus(boolean isLeader, String leader, List<Member> member
                 .addAllMembers(members)
                 .setMissingExtents(replica.missingExtents())
                 .setMissingBytes(replica.missingBytes())
+                .setUnavailableExtents(replica.unavailableExtents())
                 .setDoubtfulExtents(replica.doubtfulExtents().size())
                 .setReclaimableBytes(replica.reclaimableBytes());
         slot.ifPresent(status::setSlot);

@@ -1,0 +1,159 @@
+package io.moorage.admin.audit;
+
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
+import io.moorage.admin.places.Places;
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageClient;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.Members;
+import io.moorage.client.rpc.ExtentCalls;
+import io.moorage.client.rpc.GroupDirectory;
+import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Lenders;
+import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.FindMissingResponse;
+import io.moorage.protocol.v1.ListExtentsResponse;
+import io.moorage.protocol.v1.ListVolumesRequest;
+import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.StoredExtent;
+import io.moorage.protocol.v1.Volume;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * One step of reading all extents of a volume on the storage nodes. Each member reads its own copy or shard, so no byte crosses the network.
+ * A node reports a damaged one as missing and repairs it, and a {@link VolumeCheck} then names the files that are beyond repair. Extents in
+ * cold stores are left out.
+ *
+ * @param bytes stored bytes of the extents that were read
+ * @param badCopies copies and shards that were damaged or missing
+ * @param skipped members that have not read their part, and why; one sentence each
+ * @param next where the next step starts; "" after the last one
+ */
+@NullMarked
+public record ContentCheck(long bytes, long badCopies, List<String> skipped, String next) {
+    private static final int STEP_EXTENTS = 500;
+    private static final long STEP_BYTES = 128L << 20;
+
+    /** An index in {@link #sources}, and the id of the last extent that was read. */
+    private static final Pattern POSITION = Pattern.compile("(\\d{1,6})(?:-([0-9a-f]{16})([0-9a-f]{16}))?");
+
+    /** A list of extents in the home group. */
+    private record Source(Volume volume, boolean isBorrowed) {}
+
+    private record Holder(GroupId group, long owner) {}
+
+    /**
+     * Reads the next 128 MiB.
+     *
+     * @param startAfter "" or the {@link #next} of the step before
+     */
+    public static ContentCheck step(MoorageClient client, VolumeRef ref, String startAfter) {
+        Matcher position = POSITION.matcher(startAfter.isEmpty() ? "0" : startAfter);
+        if (!position.matches()) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
+                    "startAfter is not the `next` of an earlier answer; leave it out to begin");
+        }
+        List<Source> sources = sources(client, ref);
+        int index = Integer.parseInt(position.group(1));
+        if (index >= sources.size()) {
+            return new ContentCheck(0, 0, List.of(), "");
+        }
+        Extent.Builder after = Extent.newBuilder();
+        if (position.group(2) != null) {
+            after.setIdHigh(HexFormat.fromHexDigitsToLong(position.group(2)))
+                    .setIdLow(HexFormat.fromHexDigitsToLong(position.group(3)));
+        }
+        long volume = sources.get(index).volume().getId();
+        ListExtentsResponse page = sources.get(index).isBorrowed()
+                ? client.extents().listBorrowed(ref.group(), volume, after.build(), STEP_EXTENTS)
+                : client.extents().list(ref.group(), volume, after.build(), STEP_EXTENTS, 0);
+        ListMultimap<Holder, Extent> batches = ArrayListMultimap.create();
+        long bytes = 0;
+        int taken = 0;
+        for (; taken < page.getExtentsCount() && bytes < STEP_BYTES; taken++) {
+            StoredExtent extent = page.getExtents(taken);
+            if (!ColdPlaces.isCold(extent.getPlace())) {
+                bytes += extent.getExtent().getStoredLength();
+                batches.put(holderOf(extent, ref.group(), volume), ExtentCalls.id(Places.located(extent)));
+            }
+        }
+        String next = index + 1 < sources.size() ? Integer.toString(index + 1) : "";
+        if (page.getMore() || taken < page.getExtentsCount()) {
+            Extent last = page.getExtents(taken - 1).getExtent();
+            next = String.format(Locale.ROOT, "%d-%016x%016x", index, last.getIdHigh(), last.getIdLow());
+        }
+        Set<String> skipped = new TreeSet<>();
+        long badCopies = 0;
+        for (Holder holder : batches.keySet()) {
+            badCopies += read(client, holder, batches.get(holder), skipped);
+        }
+        return new ContentCheck(bytes, badCopies, List.copyOf(skipped), next);
+    }
+
+    /** An unfinished clone may use all extents of its lenders. */
+    private static List<Source> sources(MoorageClient client, VolumeRef ref) {
+        List<Volume> owners = new Lenders(client.calls()
+                        .listVolumes(
+                                ref.group(),
+                                ListVolumesRequest.newBuilder(),
+                                CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM))
+                        .getVolumesList())
+                .withLenders(ref.id());
+        if (owners.size() > 1 && !owners.get(0).hasCopying()) {
+            return List.of(new Source(owners.get(0), false), new Source(owners.get(0), true));
+        }
+        return owners.stream().map(owner -> new Source(owner, false)).toList();
+    }
+
+    private static Holder holderOf(StoredExtent extent, GroupId home, long volume) {
+        return extent.hasPlace()
+                ? new Holder(
+                        GroupId.of(extent.getPlace().getGroupId()),
+                        extent.getPlace().getOwnerId())
+                : new Holder(home, extent.hasLenderId() ? extent.getLenderId() : volume);
+    }
+
+    /** Returns the number of bad copies. */
+    private static long read(MoorageClient client, Holder holder, List<Extent> extents, Set<String> skipped) {
+        ClusterSnapshot cluster = client.directory().recentSnapshot();
+        GroupId id = cluster.current(holder.group());
+        List<Member> members =
+                client.directory().route(id).map(GroupDirectory.Route::members).orElse(List.of());
+        if (members.isEmpty()) {
+            skipped.add("no storage node that answers has group " + id);
+        }
+        long badCopies = 0;
+        for (Member member : members) {
+            String node = "node " + Members.nameOf(member.getNodeId());
+            if (cluster.group(id).isPresent()
+                    && cluster.node(member.getNodeId()).isEmpty()) {
+                skipped.add(node + " does not answer");
+                continue;
+            }
+            try {
+                FindMissingResponse answer = client.extents().verify(member, id, holder.owner(), extents);
+                badCopies += answer.getExtentsCount();
+                if (!answer.getVerified()) {
+                    skipped.add(node + " runs an earlier release");
+                }
+            } catch (MoorageException e) {
+                skipped.add(e.getMessage());
+            }
+        }
+        return badCopies;
+    }
+}

@@ -1,0 +1,56 @@
+package io.moorage.admin.audit;
+
+import io.moorage.client.MoorageClient;
+import io.moorage.client.UnreadableSearch;
+import io.moorage.client.VolumeRef;
+import io.moorage.client.VolumeStore.UnreadableEntries;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.protocol.v1.Extent;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The first files of a volume that cannot be read now.
+ *
+ * @param keys of up to 100 current files
+ * @param elsewhere up to 100 entries of earlier states, noncurrent versions and uploads; one sentence each, which begins with the key
+ * @param silent nodes that do not answer, and may have the missing bytes
+ * @param hasSkippedKept whether only current files were searched
+ */
+@NullMarked
+record UnreadableFiles(List<String> keys, List<String> elsewhere, Set<String> silent, boolean hasSkippedKept) {
+    static final UnreadableFiles NONE = new UnreadableFiles(List.of(), List.of(), Set.of(), false);
+
+    private static final int MAX_NAMED = 100;
+
+    /** @param lostCold places of extents that cold stores lack */
+    static UnreadableFiles search(
+            MoorageClient client, ClusterSnapshot cluster, VolumeRef volume, List<Extent> lostCold) {
+        List<String> keys = new ArrayList<>();
+        Set<String> elsewhere = new LinkedHashSet<>();
+        Set<String> silent = new TreeSet<>();
+        UnreadableEntries page;
+        String after = "";
+        do {
+            page = new UnreadableSearch(volume, client.calls(), client.extents(), cluster, lostCold).after(after);
+            page.entries().forEach(entry -> keys.add(entry.getKey()));
+            page.kept()
+                    .forEach(kept -> elsewhere.add(kept.getEntry().getKey() + " cannot be read in " + kept.getWhere()));
+            silent.addAll(page.silent());
+            after = page.next();
+        } while (!after.isEmpty() && keys.size() < MAX_NAMED && elsewhere.size() < MAX_NAMED);
+        return new UnreadableFiles(
+                keys.stream().limit(MAX_NAMED).toList(),
+                elsewhere.stream().limit(MAX_NAMED).toList(),
+                silent,
+                page.hasSkippedKept());
+    }
+
+    boolean isEmpty() {
+        return keys.isEmpty() && elsewhere.isEmpty();
+    }
+}

@@ -1,0 +1,98 @@
+package io.moorage.node.service;
+
+import io.moorage.node.extent.ExtentKey;
+import io.moorage.node.replica.Replica;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.KeptEntry;
+import io.moorage.protocol.v1.ListIncompleteRequest;
+import io.moorage.protocol.v1.ListIncompleteResponse;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Answers one ListIncomplete: finds entries with extents that this replica lacks, or that are in the places which the request names. It
+ * reads a bounded part of the volume.
+ */
+@NullMarked
+final class IncompleteEntries {
+    private static final int MAX_ENTRIES = 10_000;
+
+    /** Size of an answer; the last entry may exceed it. */
+    private static final long MAX_BYTES = 1 << 20;
+
+    private final Replica replica;
+    private final ListIncompleteRequest request;
+    private final Set<Extent> lost;
+    private final ListIncompleteResponse.Builder found = ListIncompleteResponse.newBuilder();
+    private int entries;
+    private long bytes;
+
+    IncompleteEntries(Replica replica, ListIncompleteRequest request) {
+        this.replica = replica;
+        this.request = request;
+        this.lost = Set.copyOf(request.getLostList());
+    }
+
+    ListIncompleteResponse list(long deadlineNanos) throws IOException {
+        try (Replica.Reading reading = replica.read(request.getMinVersion(), deadlineNanos)) {
+            if (request.hasKeptAfter()) {
+                found.setNextKept(
+                        reading.view().keptEntries(request.getVolumeId()).visit(request.getKeptAfter(), this::add));
+            } else {
+                found.setNext(reading.view()
+                        .forEachEntry(
+                                request.getVolumeId(),
+                                request.getStartAfter(),
+                                entry -> add(entry, found::addEntries)));
+            }
+            return found.build();
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    private boolean add(KeptEntry kept) {
+        return add(kept.getEntry(), entry -> found.addKept(kept.toBuilder().setEntry(entry)));
+    }
+
+    /** Passes the entry on if it is incomplete. Returns whether to read on. */
+    private boolean add(Entry entry, Consumer<Entry> answer) {
+        Entry.Builder incomplete = Entry.newBuilder();
+        for (Extent extent : entry.getExtentsList()) {
+            if (!extent.getInline() && !extent.getHole() && isMissing(extent)) {
+                incomplete.addExtents(extent);
+            }
+        }
+        if (incomplete.getExtentsCount() > 0) {
+            Entry built = incomplete
+                    .setKey(entry.getKey())
+                    .setVersion(entry.getVersion())
+                    .setSize(entry.getSize())
+                    .build();
+            answer.accept(built);
+            bytes += built.getSerializedSize();
+        }
+        return ++entries < MAX_ENTRIES && bytes < MAX_BYTES;
+    }
+
+    private boolean isMissing(Extent extent) {
+        if (!extent.getGroupId().isEmpty()) {
+            Extent.Builder place =
+                    Extent.newBuilder().setGroupId(extent.getGroupId()).setOwnerId(extent.getOwnerId());
+            return lost.contains(place.build())
+                    || lost.contains(place.setIdHigh(extent.getIdHigh())
+                            .setIdLow(extent.getIdLow())
+                            .build());
+        }
+        try {
+            long owner = extent.getOwnerId() == 0 ? request.getVolumeId() : extent.getOwnerId();
+            return replica.isMissing(new ExtentKey(owner, extent.getIdHigh(), extent.getIdLow()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
