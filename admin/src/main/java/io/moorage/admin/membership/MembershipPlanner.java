@@ -286,9 +286,15 @@ public final class MembershipPlanner {
                 .thenComparing(id -> Spread.of(
                         policy, cluster, group.id(), group.memberIds().stream().filter(other -> !other.equals(id))))
                 .thenComparing(id -> policy.takesReplicas(Members.nameOf(id)))
-                .thenComparing(id ->
-                        -cluster.node(id).map(node -> node.replicas().size()).orElse(0))
+                .thenComparing(id -> -memberships(id))
                 .thenComparing(Comparator.reverseOrder());
+    }
+
+    /** Counts as {@link RebalancePlanner} does. If leftover replicas counted, its moves would be undone and begun again without end. */
+    private long memberships(String nodeId) {
+        return cluster.ledGroups().stream()
+                .filter(group -> group.memberIds().contains(nodeId))
+                .count();
     }
 
     /** Whether a replica is being moved, and a member that has room for its missing extents is still fetching them. */

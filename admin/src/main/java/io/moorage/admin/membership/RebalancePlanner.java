@@ -144,6 +144,7 @@ public final class RebalancePlanner {
      */
     private MembershipStep continueMove(GroupSnapshot group, String to) {
         Optional<String> leaving = group.memberIds().stream()
+                .filter(id -> canLeave(group, id))
                 .filter(id -> makesSafer(group, id, to)
                         || replicasOn(id) - replicasOn(to) >= MIN_DIFFERENCE && !crowds(group, id, to))
                 .min(Comparator.<String, Spread>comparing(id -> spreadAfter(group, id, to))
@@ -174,7 +175,8 @@ public final class RebalancePlanner {
     private MembershipStep leadElsewhere(GroupSnapshot group, String from, String why) {
         return group.memberIds().stream()
                 .filter(id -> !id.equals(from))
-                .min(Comparator.<String, Boolean>comparing(id -> !mayLead(id))
+                .min(Comparator.comparing(this::isFull)
+                        .thenComparing(id -> !mayLead(id))
                         .thenComparing(this::preferredOn)
                         .thenComparing(id -> id))
                 .<MembershipStep>map(id -> new MoveLeader(group.id(), id, why))
@@ -208,8 +210,9 @@ public final class RebalancePlanner {
                     .filter(to -> group.replica(to).isEmpty())
                     .filter(to ->
                             !needsRoom || room.fits(group, cluster.node(to).orElseThrow()))
-                    .flatMap(to ->
-                            group.memberIds().stream().map(from -> new Move(from, to, spreadAfter(group, from, to))))
+                    .flatMap(to -> group.memberIds().stream()
+                            .filter(from -> canLeave(group, from))
+                            .map(from -> new Move(from, to, spreadAfter(group, from, to))))
                     .min(Comparator.comparing(Move::after))
                     .filter(move -> move.after().isSaferThan(spread(group)));
             if (best.isPresent()) {
@@ -256,7 +259,7 @@ public final class RebalancePlanner {
                 .filter(group ->
                         group.memberIds().contains(from) && group.replica(to).isEmpty())
                 .filter(group -> !needsRoom || hasRoom(group, from, to))
-                .filter(group -> !crowds(group, from, to))
+                .filter(group -> canLeave(group, from) && !crowds(group, from, to))
                 .min((evensOut ? bySize.reversed() : bySize)
                         .thenComparing(group -> group.id().toString()));
     }
@@ -315,8 +318,16 @@ public final class RebalancePlanner {
     }
 
     private boolean mayLead(String id) {
-        return policy.takesReplicas(Members.nameOf(id))
-                && cluster.node(id).filter(NodeReport::isFull).isEmpty();
+        return policy.takesReplicas(Members.nameOf(id)) && !isFull(id);
+    }
+
+    private boolean isFull(String id) {
+        return cluster.node(id).filter(NodeReport::isFull).isPresent();
+    }
+
+    /** The only member with free space cannot leave, because {@link MembershipPlanner} gives leadership back to it. */
+    private boolean canLeave(GroupSnapshot group, String member) {
+        return isFull(member) || group.memberIds().stream().anyMatch(id -> !id.equals(member) && !isFull(id));
     }
 
     /** A new leader serves nothing until it has applied its log. */

@@ -316,10 +316,13 @@ public final class GroupSnapshot {
                 : Optional.of("group " + id + " has at most " + slots + " complete shards, and reads need " + needed);
     }
 
+    /** A node with a full disk tries no download, so it never learns whether its missing extents can be fetched. */
     private boolean mayHaveAll(String nodeId) {
         return memberIds().contains(nodeId)
                 && is(ReplicaHealth.VOTING, nodeId)
-                && replicas.get(nodeId).getUnavailableExtents() == 0;
+                && replicas.get(nodeId).getUnavailableExtents() == 0
+                && (replicas.get(nodeId).getMissingExtents() == 0
+                        || !nodes.get(nodeId).isFull());
     }
 
     /**

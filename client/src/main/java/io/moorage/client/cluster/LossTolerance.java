@@ -26,11 +26,16 @@ public record LossTolerance(int disks, int machines, int zones) {
                 .orElse(NONE);
     }
 
-    /** Returns what the groups with a volume's data may lose without losing a byte. Data in cold stores does not count. */
+    /**
+     * Returns what the groups with a volume's data may lose without losing a byte. Data in cold stores does not count.
+     * A group without a leader may lose nothing, because its members cannot know whether they have missed a write.
+     */
     public static LossTolerance ofBytes(ClusterSnapshot cluster, GroupId home, Volume volume) {
         return Stream.concat(Stream.of(cluster.current(home)), cluster.dataGroups(volume))
-                .map(id ->
-                        cluster.group(id).map(group -> ofBytes(cluster, group)).orElse(NONE))
+                .map(id -> cluster.group(id)
+                        .filter(group -> group.leader().isPresent())
+                        .map(group -> ofBytes(cluster, group))
+                        .orElse(NONE))
                 .reduce((one, other) -> new LossTolerance(
                         Math.min(one.disks, other.disks),
                         Math.min(one.machines, other.machines),
