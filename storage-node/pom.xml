@@ -78,5 +78,11 @@
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
     </dependency>
+    <dependency>
+      <!-- HealingSimulationTest runs the planners. -->
+      <groupId>io.moorage</groupId>
+      <artifactId>moorage-admin</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -4,7 +4,6 @@ import io.moorage.node.extent.ExtentException;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentReader;
-import io.moorage.node.extent.ExtentStore;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.GroupStore.ExtentCopy;
@@ -15,6 +14,7 @@ import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.stripe.MemberShards;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.Slot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -28,7 +28,9 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,12 +63,16 @@ final class ExtentReconciler implements DownloadPool.Queue {
     private final Supplier<GroupStore> store;
     private final Supplier<Replica.Reading> readNow;
     private final BooleanSupplier isWorking;
-    private final MissingExtents missing = new MissingExtents(System::nanoTime);
+    private final MissingExtents missing;
     private final ExtentReaper reaper;
     private final DamagedExtents damaged;
     private final AtomicLong repaired = new AtomicLong();
-    private final long createdMs;
-    private ExtentStore extents;
+
+    private StoredShares extents;
+
+    /** When the first log entry since the start was applied; 0 until then. For the apply thread. */
+    private long appliesSinceMs;
+
     private volatile Share share;
 
     /** The share for which the last audit has looked; null if none was completed since the state was opened. */
@@ -84,7 +90,8 @@ final class ExtentReconciler implements DownloadPool.Queue {
             Supplier<List<Member>> members,
             Supplier<GroupStore> store,
             Supplier<Replica.Reading> readNow,
-            BooleanSupplier isWorking) {
+            BooleanSupplier isWorking,
+            LongSupplier nanoTime) {
         this.group = group;
         this.releasedFile = directory.resolve("released-extents");
         this.damaged = new DamagedExtents(directory.resolve("damaged-extents"));
@@ -93,11 +100,12 @@ final class ExtentReconciler implements DownloadPool.Queue {
         this.store = store;
         this.readNow = readNow;
         this.isWorking = isWorking;
-        this.createdMs = resources.clock().millis();
-        this.reaper = new ExtentReaper(resources.extentOptions(), resources.clock(), System::nanoTime);
+
+        this.missing = new MissingExtents(nanoTime);
+        this.reaper = new ExtentReaper(resources.extentOptions(), resources.clock(), nanoTime);
     }
 
-    void open(ExtentStore opened) {
+    void open(StoredShares opened) {
         extents = opened;
         share = presentShare();
         reaper.load(releasedFile, this::storedLength);
@@ -191,7 +199,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
 
     /** Bytes of freed and released extents whose space becomes free when their grace has passed. */
     long reclaimableBytes() {
-        return extents.stats().garbageBytes() + reaper.releasedBytes();
+        return extents.garbageBytes() + reaper.releasedBytes();
     }
 
     private long storedLength(ExtentKey key) throws IOException {
@@ -200,6 +208,9 @@ final class ExtentReconciler implements DownloadPool.Queue {
 
     /** @param committedMs timestamp of the log entry, by its leader's clock */
     void applied(ApplyOutcome outcome, long committedMs) throws IOException {
+        if (appliesSinceMs == 0) {
+            appliesSinceMs = resources.clock().millis();
+        }
         if (share.code() != null && !presentShare().equals(share)) {
             stateReplaced();
         }
@@ -244,7 +255,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
      * a restart or on a new member.
      */
     private boolean isMoveUnderWay(long committedMs) {
-        return committedMs >= Math.max(createdMs, resources.clock().millis() - MOVE_PATIENCE_MS);
+        return committedMs >= Math.max(appliesSinceMs, resources.clock().millis() - MOVE_PATIENCE_MS);
     }
 
     /** Reads an extent and verifies its checksums; schedules a download if it is corrupt or unreadable. */
@@ -294,16 +305,28 @@ final class ExtentReconciler implements DownloadPool.Queue {
         }
     }
 
-    /** A shard of another slot is needed until the replica has that of its own slot. */
+    /** A shard of another slot is needed until the replica has that of its own slot, and while the owner of that slot is no member. */
     private boolean isNeeded(StoreView view, ExtentKey stored) {
         Share present = share;
         ExtentKey extent = present.extentOf(stored);
         try {
             return view.isReferenced(extent.volume(), extent.high(), extent.low())
-                    && (present.keyOf(extent).equals(stored) || !extents.contains(present.keyOf(extent)));
+                    && (present.keyOf(extent).equals(stored)
+                            || !extents.contains(present.keyOf(extent))
+                            || isOfVacantSlot(present, stored));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private boolean isOfVacantSlot(Share present, ExtentKey shard) {
+        List<String> others = members.get().stream().map(Member::getNodeId).toList();
+        List<Slot> slots = store.get().redundancy().getSlotsList();
+        return IntStream.range(0, slots.size())
+                .anyMatch(slot -> new Share(present.code(), slot)
+                                .keyOf(present.extentOf(shard))
+                                .equals(shard)
+                        && !others.contains(slots.get(slot).getOwner()));
     }
 
     /** Finds missing and unreferenced extents by comparing all extents with the state. */
@@ -408,9 +431,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
     private void download(MissingExtents.Download download) throws IOException {
         Share present = share;
         ExtentRef extent = find(MissingExtents.key(download.extent())).orElse(null);
-        boolean isStored = extent == null
-                || isGood(present, extent)
-                || fetch(new ExtentDownload(extents, resources.peers(), present, extent), download.source());
+        boolean isStored = extent == null || isGood(present, extent) || fetch(present, extent, download.source());
         if (isStored && present == share) {
             missing.remove(download.extent());
             repaired.incrementAndGet();
@@ -420,26 +441,26 @@ final class ExtentReconciler implements DownloadPool.Queue {
     }
 
     /** @param source null: only members of this group may have the extent */
-    private boolean fetch(ExtentDownload download, ExtentCopy source) throws IOException {
-        if (source != null && download.from(source, false)) {
+    private boolean fetch(Share present, ExtentRef extent, ExtentCopy source) throws IOException {
+        if (source != null && extents.download(present, source, false)) {
             return true;
         }
         List<Member> others = members.get();
         List<String> addresses = others.stream().map(Member::getServiceAddress).toList();
-        if (download.share().code() != null) {
+        if (present.code() != null) {
             addresses = new ArrayList<>(MemberShards.addresses(store.get().redundancy(), others));
-            String holder = addresses.set(download.share().slot(), "");
-            if (!holder.isEmpty() && download.fromOwner(GroupId.bytes(group), holder)) {
+            String holder = addresses.set(present.slot(), "");
+            if (!holder.isEmpty() && extents.downloadFromOwner(present, extent, GroupId.bytes(group), holder)) {
                 return true;
             }
         }
-        ExtentRef extent = download.extent();
+
         Extent id = Extent.newBuilder()
                 .setOwnerId(extent.volumeId())
                 .setIdHigh(extent.idHigh())
                 .setIdLow(extent.idLow())
                 .build();
-        return download.from(new ExtentCopy(extent, GroupId.bytes(group), id, addresses), true);
+        return extents.download(present, new ExtentCopy(extent, GroupId.bytes(group), id, addresses), true);
     }
 
     /** Whether this group logged an extent before its upload or move had ended, so that only the home group knows if it is in use. */
@@ -458,7 +479,12 @@ final class ExtentReconciler implements DownloadPool.Queue {
     private boolean isGood(Share present, ExtentRef extent) {
         try {
             if (present.bytesOf(extent) > 0) {
-                extents.read(present.keyOf(MissingExtents.key(extent)), 0, present.bytesOf(extent), (bytes, crc) -> {});
+                extents.read(
+                        present.keyOf(MissingExtents.key(extent)),
+                        0,
+                        present.bytesOf(extent),
+                        false,
+                        (bytes, crc) -> {});
             }
             return true;
         } catch (IOException e) {

@@ -85,7 +85,14 @@ public final class Replica {
         this.logCipher = new LogCipher(resources.keys(), group);
         this.peers = new PeerDownloads(group, members, resources.peers());
         this.reconciler = new ExtentReconciler(
-                group, directory, resources, members, this::store, this::readNow, lifecycle::isWorking);
+                group,
+                directory,
+                resources,
+                members,
+                this::store,
+                this::readNow,
+                lifecycle::isWorking,
+                System::nanoTime);
     }
 
     public UUID group() {
@@ -121,7 +128,7 @@ public final class Replica {
         purgedIndex = stateDirectory.purgedIndex();
         extents = resources.openExtents(directory.resolve(EXTENTS));
         lifecycle.become(State.SERVING);
-        reconciler.open(extents);
+        reconciler.open(new StoredShares.OnDisk(extents, resources.peers()));
     }
 
     /** The store, for the apply thread and for reading its position. Others read through {@link #read}. */
@@ -195,7 +202,7 @@ public final class Replica {
             if (lifecycle.isClosed()) {
                 throw closed();
             }
-            return new Reading(store.view(), stamp);
+            return new Reading(store.view(), stateLock, stamp);
         } catch (RuntimeException e) {
             stateLock.unlockRead(stamp);
             throw e;
@@ -207,12 +214,14 @@ public final class Replica {
     }
 
     /** An open view of the state. The state is neither replaced nor closed before it is closed. */
-    public final class Reading implements AutoCloseable {
+    public static final class Reading implements AutoCloseable {
         private final StoreView view;
+        private final StampedLock stateLock;
         private final long stamp;
 
-        private Reading(StoreView view, long stamp) {
+        Reading(StoreView view, StampedLock stateLock, long stamp) {
             this.view = view;
+            this.stateLock = stateLock;
             this.stamp = stamp;
         }
 

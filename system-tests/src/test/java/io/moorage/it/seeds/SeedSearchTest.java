@@ -36,9 +36,7 @@ class SeedSearchTest {
             "NemesisTest.java",
             "bench/nemesis.sh runs it",
             "StoreFormatTest.java",
-            "it compares the hashes of fixed seeds",
-            "StripedGroupTest.java",
-            "its seeds are fixed");
+            "it compares the hashes of fixed seeds");
 
     /** Only this test runs them. */
     static final class Samples {
