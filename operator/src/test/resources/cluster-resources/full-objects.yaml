@@ -560,7 +560,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    moorage.io/template-hash: 4fcbfb2dafb976a3ba74
+    moorage.io/template-hash: b78d984c689207f82a01
   labels:
     app.kubernetes.io/component: storage-node
     app.kubernetes.io/instance: main
@@ -635,6 +635,8 @@ spec:
               fieldPath: "metadata.labels['example.org/rack']"
         - name: MOORAGE_NETWORK_HOST
           value: $(MOORAGE_NODE_NAME).main-nodes.files.svc
+        - name: MOORAGE_UPGRADE_AWAIT_OPERATOR
+          value: "true"
         - name: JAVA_TOOL_OPTIONS
           value: -XX:MaxRAMPercentage=40 -XX:MaxDirectMemorySize=858993440 -XX:+ExitOnOutOfMemoryError
             -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5

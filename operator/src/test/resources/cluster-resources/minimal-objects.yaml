@@ -426,7 +426,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    moorage.io/template-hash: d62a20429cb33b2f5273
+    moorage.io/template-hash: 0d6a6ebd0a3afcde6cce
   labels:
     app.kubernetes.io/component: storage-node
     app.kubernetes.io/instance: main
@@ -492,6 +492,8 @@ spec:
               fieldPath: "metadata.labels['topology.kubernetes.io/zone']"
         - name: MOORAGE_NETWORK_HOST
           value: $(MOORAGE_NODE_NAME).main-nodes.files.svc
+        - name: MOORAGE_UPGRADE_AWAIT_OPERATOR
+          value: "true"
         - name: JAVA_TOOL_OPTIONS
           value: -XX:MaxRAMPercentage=40 -XX:MaxDirectMemorySize=214748360 -XX:+ExitOnOutOfMemoryError
             -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5

@@ -20,8 +20,9 @@ class StoreFormatsTest {
     }
 
     @Test
-    void aNewGroupGetsTimeToRaiseItsFormat() {
-        assertThat(find(0, 0, 2, 12)).isEqualTo(12);
+    void anAnswerFromTheGroupsBirthIsAskedForOnceMore() {
+        assertThat(find(0, 2, 12)).isEqualTo(12);
+        assertThat(find(2, 2, 2)).isEqualTo(2);
     }
 
     @Test

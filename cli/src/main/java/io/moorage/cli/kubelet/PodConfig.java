@@ -66,6 +66,7 @@ final class PodConfig {
         if (program == PodProgram.STORAGE_NODE) {
             config.withObject("/node").put("name", KubernetesObjects.name(pod));
             config.withObject("/storage").put("directory", dataDirectory(pod).toString());
+            config.withObject("/upgrade").put("await-operator", true);
             // A leader sends two heartbeats in this time, so a longer timeout saves CPU in an idle cluster.
             config.withObject("/raft").putIfAbsent("election-timeout", TextNode.valueOf("4s"));
             config.withObject("/network")

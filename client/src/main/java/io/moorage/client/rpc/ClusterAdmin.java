@@ -6,6 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.AllowFormatRequest;
 import io.moorage.protocol.v1.CreateGroupRequest;
 import io.moorage.protocol.v1.DescribeRequest;
 import io.moorage.protocol.v1.DescribeResponse;
@@ -48,6 +49,7 @@ import java.util.function.Function;
  */
 public final class ClusterAdmin {
     private static final Duration SCRUB_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration ALLOW_FORMAT_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration LEADER_LOOKUP_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(60);
     /** A new member copies the group's state before the change is committed. */
@@ -155,6 +157,13 @@ public final class ClusterAdmin {
                 .setChange(SetRedundancy.newBuilder().setExpected(expected).setNext(next))
                 .build();
         call(leaderAddress(group), CHANGE_TIMEOUT, stub -> stub.setGroupRedundancy(request));
+    }
+
+    /** Lets a node raise its groups up to a store format, until it restarts. For nodes that report an allowed format. */
+    public void allowFormat(String nodeAddress, int format) {
+        AllowFormatRequest request =
+                AllowFormatRequest.newBuilder().setFormat(format).build();
+        call(nodeAddress, ALLOW_FORMAT_TIMEOUT, stub -> stub.allowFormat(request));
     }
 
     /**

@@ -130,36 +130,43 @@ final class ClusterConditions {
                 .or(() -> round.moverRefusal)
                 .map(why -> new Explanation(PodRefusals.REASON, why))
                 .or(() -> findBlocker(round));
+        String formatWait = round.format.waitsFor().map(why -> "; " + why).orElse("");
         if (paused) {
             conditions.set(Moorage.PROGRESSING, false, "Paused", "the operator changes nothing while it is paused");
         } else if (blocker.isPresent()) {
             conditions.set(Moorage.PROGRESSING, false, blocker.get());
         } else if (stuck.isPresent()) {
-            conditions.set(Moorage.PROGRESSING, false, UPDATE_STUCK, stuck.get());
+            conditions.set(Moorage.PROGRESSING, false, UPDATE_STUCK, stuck.get() + formatWait);
         } else if (round.updateWaits) {
             conditions.set(
                     Moorage.PROGRESSING,
                     false,
                     UPDATE_WAITS,
-                    "an update waits: " + round.turn.waitsFor().orElseThrow());
+                    "an update waits: " + round.turn.waitsFor().orElseThrow() + formatWait);
         } else if (update.isPresent()) {
-            conditions.set(Moorage.PROGRESSING, true, "Updating", update.get().message());
+            conditions.set(Moorage.PROGRESSING, true, "Updating", update.get().message() + formatWait);
         } else if (!round.nodeCount.leaving().isEmpty()) {
             conditions.set(
                     Moorage.PROGRESSING,
                     true,
                     "ScalingDown",
-                    "draining storage nodes before their removal: " + round.nodeCount.leaving());
+                    "draining storage nodes before their removal: " + round.nodeCount.leaving() + formatWait);
         } else if (!round.pendingObjects.isEmpty()) {
-            conditions.set(Moorage.PROGRESSING, true, "Waiting", round.pendingObjects.get(0));
+            conditions.set(Moorage.PROGRESSING, true, "Waiting", round.pendingObjects.get(0) + formatWait);
         } else if (round.turn.updatingTo() != null) {
             conditions.set(
                     Moorage.PROGRESSING,
                     true,
                     "Updating",
-                    PodProblems.first(round.apiPods, List.of()).orElse("API servers are being replaced"));
+                    PodProblems.first(round.apiPods, List.of()).orElse("API servers are being replaced") + formatWait);
         } else if (round.busy) {
-            conditions.set(Moorage.PROGRESSING, true, "Changing", "changing groups or Kubernetes objects");
+            conditions.set(Moorage.PROGRESSING, true, "Changing", "changing groups or Kubernetes objects" + formatWait);
+        } else if (round.format.waitsFor().isPresent()) {
+            conditions.set(
+                    Moorage.PROGRESSING,
+                    false,
+                    "FormatWaits",
+                    round.format.waitsFor().get());
         } else {
             conditions.set(Moorage.PROGRESSING, false, "Settled", "nothing to change");
         }

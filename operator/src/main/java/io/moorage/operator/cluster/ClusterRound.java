@@ -49,6 +49,7 @@ final class ClusterRound {
     final Set<String> draining = new HashSet<>();
 
     final GroupPlan plan;
+    final ClusterFormat format;
     final Instant now;
 
     /** The sum of size times replicas of all Volumes. */
@@ -115,6 +116,7 @@ final class ClusterRound {
                 .forEach(maintenance -> draining.add(maintenance.node()));
         this.plan = GroupPlan.of(
                 cluster, informers.get(cluster, Volume.class), GroupIds.recovered(cluster, snapshot.successors()));
+        this.format = ClusterFormat.of(cluster, snapshot);
         this.groupProblems = groupProblems();
         this.moverProblem =
                 PodProblems.ofMover(informers.get(cluster, Deployment.class), informers.get(cluster, Pod.class), now);

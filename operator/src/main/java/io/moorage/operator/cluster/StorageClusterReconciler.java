@@ -79,6 +79,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link UpdateTurn} decides whether pods may be updated now, or wait for a window or for another cluster.
  *   <li>{@link ClusterWorkloads} creates and updates the Kubernetes objects. {@link HeldPods} leaves waiting pods as they are.
  *   <li>{@link ScrubSchedule} starts scrubs that are due.
+ *   <li>{@link ClusterFormat} tells the storage nodes which store format they may use, before they get new groups.
  *   <li>{@link GroupManager} creates, heals and balances Raft groups, in threads of its own.
  *   <li>{@link KeyTasks} unlocks and locks encrypted groups, and changes their keys.
  *   <li>{@link RollingUpdate} deletes at most one outdated pod, and only while all groups are at full strength. Nodes of
@@ -295,6 +296,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         }
         MoorageClient client = observer.client(round.cluster, nodes.size(), round.nodePods);
         scrubs.start(round.cluster, client.admin(), nodes, round.now);
+        round.format.announce(round.cluster, client.admin(), nodes, events);
         ResourceID id = ResourceID.fromResource(round.cluster);
         GroupManager.GroupChanges changes = groupManager.manage(
                 round.cluster,

@@ -54,6 +54,7 @@ import io.moorage.crds.VolumeSpec.Encryption;
 import io.moorage.crds.VolumeSpec.Isolation;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.crds.VolumeStatus;
+import io.moorage.node.store.GroupStore;
 import io.moorage.operator.cluster.StorageClusterReconciler.OperatorEnvironment;
 import io.moorage.operator.cluster.certificates.ClusterCertificates;
 import io.moorage.operator.cluster.groups.GroupTasks;
@@ -71,6 +72,7 @@ import io.moorage.operator.volume.VolumeReconciler;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.DocumentedMetrics;
 import io.moorage.testkit.InProcessCluster;
@@ -89,6 +91,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -275,6 +278,42 @@ class StorageClusterReconcilerTest {
             reportsInvalidScrubScheduleAndRunsValidOne();
             createsAndRemovesDedicatedGroupWithVolume(nodes);
             createsEncryptedVolumeInItsOwnGroup(nodes);
+        }
+    }
+
+    @Test
+    void storeFormatWaitsForANodeWithoutReplicas() throws Exception {
+        String maxFormat = "MOORAGE_STORAGE_MAX_FORMAT";
+        int former = GroupStore.NEWEST_FORMAT - 1;
+        try (InProcessCluster nodes = InProcessCluster.withoutGroups(
+                directory, "main-node-", 2, Map.of("MOORAGE_UPGRADE_AWAIT_OPERATOR", "true"))) {
+            nodes.stop(1);
+            nodes.configure(1, maxFormat, "" + former);
+            nodes.start(1);
+            pods(nodes.serviceAddresses(), true);
+            create(spec -> spec.nodes(2).groups(List.of(new GroupPool(1, 1))));
+            Supplier<List<Integer>> formats = () -> nodes.client().admin().describe(PATIENCE).get(0).replicas().stream()
+                    .filter(ReplicaInfo::getSystem)
+                    .map(ReplicaInfo::getStoreFormat)
+                    .toList();
+
+            await().atMost(PATIENCE).until(() -> !formats.get().isEmpty());
+            await().atMost(PATIENCE)
+                    .untilAsserted(
+                            () -> assertThat(condition(Moorage.PROGRESSING)).isEqualTo("False FormatWaits"));
+            assertThat(formats.get()).containsExactly(former);
+
+            nodes.stop(1);
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(status().conditions())
+                            .anyMatch(condition ->
+                                    condition.getMessage().endsWith("waits for main-node-1 (does not answer)")));
+            assertThat(formats.get()).containsExactly(former);
+
+            nodes.configure(1, maxFormat, "" + GroupStore.NEWEST_FORMAT);
+            nodes.start(1);
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(formats.get()).containsExactly(GroupStore.NEWEST_FORMAT));
         }
     }
 

@@ -40,8 +40,10 @@ public record NodeConfig(
      *     0: by the size of the disk
      * @param maxFormat newest store format that the node's groups are raised to. Lower than the default, it keeps a return to the
      *     previous release possible after an upgrade, and new features off
+     * @param awaitsOperator whether groups are raised only as far as the operator allows. Its key is upgrade.await-operator, because
+     *     earlier releases refuse unknown variables of the section storage
      */
-    public record Storage(Path directory, long reserveBytes, int maxFormat) {
+    public record Storage(Path directory, long reserveBytes, int maxFormat, boolean awaitsOperator) {
         /** The reserve of a disk: by default 1 GiB, or an eighth of the disk if that is less. */
         public long reserveBytesOf(long capacityBytes) {
             return reserveBytes > 0 ? reserveBytes : StoreLimits.defaultReserveBytes(capacityBytes);
@@ -127,12 +129,15 @@ public record NodeConfig(
     private static NodeConfig build(ConfigSource settings) {
         return new NodeConfig(
                 new Node(name(settings), settings.text("node.zone", "")),
-                new Storage(directory(settings), settings.size("storage.reserve-bytes", 0, MIB, Long.MAX_VALUE), (int)
-                        settings.number(
+                new Storage(
+                        directory(settings),
+                        settings.size("storage.reserve-bytes", 0, MIB, Long.MAX_VALUE),
+                        (int) settings.number(
                                 "storage.max-format",
                                 GroupStore.NEWEST_FORMAT,
                                 GroupStore.FIRST_FORMAT,
-                                GroupStore.NEWEST_FORMAT)),
+                                GroupStore.NEWEST_FORMAT),
+                        settings.flag("upgrade.await-operator", false)),
                 new Network(
                         settings.text("network.host", "127.0.0.1"),
                         settings.text("network.bind", BIND),

@@ -151,8 +151,7 @@ public final class RaftHost implements AutoCloseable {
         for (UUID group : locked) {
             encrypted.lock(group);
         }
-        this.formatUpgrade =
-                new FormatUpgrade(groups, resources.peers(), config.storage().maxFormat());
+        this.formatUpgrade = new FormatUpgrade(groups, resources.peers(), config.storage());
         this.peers = resources.peers();
         this.clock = resources.clock();
         this.timeCorrection = new TimeCorrection(clock, System::nanoTime);
@@ -291,6 +290,12 @@ public final class RaftHost implements AutoCloseable {
         if (replica(group).store().format() >= StoreLimits.TIME_CORRECTION_FORMAT) {
             timeCorrection.run(new LedGroup(groups, peers, group));
         }
+    }
+
+    /** See {@link FormatUpgrade#allow}. */
+    public void allowFormat(int format) {
+        formatUpgrade.allow(format);
+        onActivity.run();
     }
 
     public FormatUpgrade formatUpgrade() {

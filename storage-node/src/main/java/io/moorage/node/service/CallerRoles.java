@@ -51,6 +51,7 @@ public final class CallerRoles implements ServerInterceptor {
             allow(NodeServiceGrpc.getRemoveGroupMethod(), ADMINISTRATORS),
             allow(NodeServiceGrpc.getReconfigureGroupMethod(), ADMINISTRATORS),
             allow(NodeServiceGrpc.getSetGroupRedundancyMethod(), ADMINISTRATORS),
+            allow(NodeServiceGrpc.getAllowFormatMethod(), Set.of(OPERATOR)),
             allow(NodeServiceGrpc.getTransferLeadershipMethod(), CLIENTS),
             allow(NodeServiceGrpc.getTakeSnapshotMethod(), ADMINISTRATORS),
             allow(NodeServiceGrpc.getStartScrubMethod(), ADMINISTRATORS),

@@ -14,6 +14,8 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.stripe.ErasureCode;
+import io.moorage.protocol.v1.AllowFormatRequest;
+import io.moorage.protocol.v1.AllowFormatResponse;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreateGroupRequest;
 import io.moorage.protocol.v1.CreateGroupResponse;
@@ -126,6 +128,8 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
                         stopping
                                 ? NodeState.NODE_STATE_STOPPING
                                 : space.isFull() ? NodeState.NODE_STATE_FULL : NodeState.NODE_STATE_READY);
+        info.setSupportedFormat(raft.formatUpgrade().supportedFormat());
+        raft.formatUpgrade().allowedFormat().ifPresent(info::setAllowedFormat);
         scrubber.info().ifPresent(info::setScrub);
         info.setVerifiedMs(scrubber.verifiedMs());
         long aheadMs = raft.clock().millis() - callersClockMs;
@@ -213,6 +217,14 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
                         result.getFailure().getCode(), result.getFailure().getMessage());
             }
             return SetGroupRedundancyResponse.getDefaultInstance();
+        });
+    }
+
+    @Override
+    public void allowFormat(AllowFormatRequest request, StreamObserver<AllowFormatResponse> observer) {
+        GrpcCalls.answer(observer, () -> {
+            raft.allowFormat(request.getFormat());
+            return AllowFormatResponse.getDefaultInstance();
         });
     }
 

@@ -115,6 +115,14 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
     private CompletableFuture<Answer.Builder> submit(SubmitRequest request, long deadline) {
         UUID group = GrpcCalls.groupId(request.getGroupId());
         CommandValidator.check(request.getCommand());
+        return raft.formatUpgrade().mustRaiseBefore(group, request.getCommand())
+                ? raft.formatUpgrade()
+                        .raiseNow(group)
+                        .thenComposeAsync(raised -> propose(group, request, deadline), reads)
+                : propose(group, request, deadline);
+    }
+
+    private CompletableFuture<Answer.Builder> propose(UUID group, SubmitRequest request, long deadline) {
         raft.formatUpgrade().check(group, request.getCommand());
         raft.replica(group).store().checkHasNotLeft(request.getCommand());
         if (request.getCommand().hasHoldExtents()

@@ -48,7 +48,7 @@ import java.util.Set;
  * <p><b>Store format.</b> A number for the exact bytes that applying a log entry writes. Replicas that write different bytes
  * diverge, so every such change needs a new format; {@code StoreFormatTest} detects it. The format is replicated state: a build
  * writes the bytes of the present format, also if it supports newer ones, until a {@code RaiseFormat} in the log switches all
- * replicas at the same command. The leader proposes that when all members support the new format.
+ * replicas at the same command. {@code FormatUpgrade} decides when the leader proposes that.
  *
  * <p><b>Failures.</b> Any exception other than a {@link Refusal} is a bug, a failed disk or damaged data. The replica must stop,
  * because skipping a log entry would make it diverge.
@@ -59,7 +59,7 @@ public final class GroupStore implements AutoCloseable {
     /** What {@link #nextLeaseEndMs} returns if there are no leases. */
     public static final long NO_LEASES = Long.MAX_VALUE;
 
-    /** The format of new stores, which the previous release reads too: a group may have members of both. */
+    /** The format of an empty store. Released logs begin in it, so it cannot change. */
     public static final int FIRST_FORMAT = 2;
 
     /** The newest format that this build supports. */

@@ -128,6 +128,9 @@ final class StorageNodeStatefulSet {
                                 "metadata.labels['"
                                         + cluster.getSpec().placement().zoneKey() + "']"),
                         value("MOORAGE_NETWORK_HOST", Names.host(cluster, "$(MOORAGE_NODE_NAME)")),
+                        // Not in the file: an earlier release refuses unknown keys, but ignores variables of unknown
+                        // sections.
+                        value("MOORAGE_UPGRADE_AWAIT_OPERATOR", "true"),
                         value(
                                 PodTemplates.JAVA_OPTIONS,
                                 PodTemplates.javaOptions(HEAP_PERCENT, DIRECT_MEMORY_PERCENT, resources)))

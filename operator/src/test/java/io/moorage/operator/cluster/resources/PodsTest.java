@@ -141,7 +141,12 @@ class PodsTest {
     void setOnlyKnownVariables() {
         assertThat(nodes().getSpec().getContainers().get(0).getEnv())
                 .extracting(variable -> variable.getName())
-                .containsExactly("MOORAGE_NODE_NAME", "MOORAGE_NODE_ZONE", "MOORAGE_NETWORK_HOST", "JAVA_TOOL_OPTIONS");
+                .containsExactly(
+                        "MOORAGE_NODE_NAME",
+                        "MOORAGE_NODE_ZONE",
+                        "MOORAGE_NETWORK_HOST",
+                        "MOORAGE_UPGRADE_AWAIT_OPERATOR",
+                        "JAVA_TOOL_OPTIONS");
     }
 
     @Test
@@ -233,6 +238,7 @@ class PodsTest {
                         "MOORAGE_NODE_NAME",
                         "MOORAGE_NODE_ZONE",
                         "MOORAGE_NETWORK_HOST",
+                        "MOORAGE_UPGRADE_AWAIT_OPERATOR",
                         "JAVA_TOOL_OPTIONS",
                         "JDK_JAVA_OPTIONS");
     }
