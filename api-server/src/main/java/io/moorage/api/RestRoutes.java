@@ -52,7 +52,7 @@ import io.moorage.api.users.Users;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.api.volumes.VolumeSettings;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -149,7 +149,7 @@ final class RestRoutes {
 
     /** The spec of a volume may be ahead of its group during an upgrade. */
     private static boolean storesOwners(VolumeAccess access, VolumeSettings settings, String volume) {
-        return settings.isMountable(volume) && access.store(volume).versions().storeFormat() >= StoreLimits.TREE_FORMAT;
+        return settings.isMountable(volume) && access.store(volume).versions().storeFormat() >= StoreFormat.TREES;
     }
 
     private static List<Route> files(AuthorizedVolumes volumes, Predicate<String> storesOwners) {

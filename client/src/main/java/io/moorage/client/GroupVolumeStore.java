@@ -19,6 +19,7 @@ import io.moorage.client.transfer.ExtentJoiner;
 import io.moorage.client.transfer.StoredReader;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.FileModes;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Compose;
@@ -206,7 +207,7 @@ record GroupVolumeStore(
 
     @Override
     public int storeFormat() {
-        return StoreFormats.find(EntryEncryption.FORMAT, recentFormat(), () -> {
+        return FormatLookup.find(StoreFormat.CLUSTER_KEYS, recentFormat(), () -> {
             directory.refresh();
             return recentFormat();
         });

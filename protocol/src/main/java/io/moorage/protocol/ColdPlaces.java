@@ -19,9 +19,6 @@ import java.util.UUID;
  * versions 3 and 4.
  */
 public final class ColdPlaces {
-    /** The first store format that has cold stores. */
-    public static final int FORMAT = 7;
-
     /** Further reads of an extent within this time do not change its read time. */
     public static final Duration READ_TIME_PRECISION = Duration.ofMinutes(10);
 

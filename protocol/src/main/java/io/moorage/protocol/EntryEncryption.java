@@ -13,9 +13,6 @@ import java.util.Optional;
 public final class EntryEncryption {
     public static final String ATTRIBUTE = "s3.encryption";
 
-    /** The first store format in which entries that are not sealed name a key. */
-    public static final int FORMAT = 8;
-
     private EntryEncryption() {}
 
     public static Optional<MetadataItem> find(List<MetadataItem> attributes) {

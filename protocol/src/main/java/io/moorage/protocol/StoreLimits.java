@@ -10,33 +10,6 @@ import java.util.Comparator;
  * so they must be equal on all replicas: they are constants of the store format, not configuration.
  */
 public final class StoreLimits {
-    /** The first store format in which a group can be encrypted. */
-    public static final int ENCRYPTION_FORMAT = 7;
-
-    /** The first store format in which a volume can migrate to another group. */
-    public static final int MIGRATION_FORMAT = 8;
-
-    /** The first store format in which a volume can replace an extent that it has borrowed by a copy of its own. */
-    public static final int SEPARATION_FORMAT = 10;
-
-    /** The first store format that has mountable volumes. */
-    public static final int TREE_FORMAT = 11;
-
-    /** The first store format in which a mount notices that a file was replaced, and metadata goes with the bytes that it describes. */
-    public static final int REPLACEMENT_FORMAT = 12;
-
-    /** The first store format that has hard links and exclusive mounts, and in which mounts exchange names and share extents. */
-    public static final int LINK_FORMAT = 13;
-
-    /** The first store format in which a group stores its redundancy, and can be striped. */
-    public static final int REDUNDANCY_FORMAT = 14;
-
-    /** The first store format in which a group applies default retention and encryption, all of the quota of entries, and shares of leases. */
-    public static final int RULES_FORMAT = 15;
-
-    /** The first store format in which a group's time can go back. */
-    public static final int TIME_CORRECTION_FORMAT = 15;
-
     /** Clocks that differ by no more than this agree. */
     public static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 

@@ -27,6 +27,7 @@ import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.mover.relocation.GroupMove;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Pace;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
@@ -549,7 +550,8 @@ class DataGroupsTest {
                 .until(() -> snapshot().ledGroups().size()
                                 == cluster.serviceAddresses().size()
                         && snapshot().ledGroups().stream()
-                                .allMatch(group -> group.leader().orElseThrow().getStoreFormat() >= 3));
+                                .allMatch(group ->
+                                        group.leader().orElseThrow().getStoreFormat() >= StoreFormat.DATA_GROUPS));
     }
 
     private ClusterSnapshot snapshot() {

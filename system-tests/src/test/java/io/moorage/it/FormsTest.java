@@ -21,6 +21,7 @@ import io.moorage.node.extent.Disk;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Pace;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreatePin;
@@ -79,7 +80,7 @@ class FormsTest {
         cluster = new InProcessCluster(directory, 4, Map.of());
         await().atMost(LIMIT)
                 .until(() -> snapshot().ledGroups().stream()
-                                .filter(group -> group.leader().orElseThrow().getStoreFormat() >= 7)
+                                .filter(group -> group.leader().orElseThrow().getStoreFormat() >= StoreFormat.FORMS)
                                 .count()
                         == 4);
     }

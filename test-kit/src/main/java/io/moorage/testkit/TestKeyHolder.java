@@ -7,7 +7,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.rpc.ClusterAdmin;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.KeyRing;
 import io.moorage.protocol.v1.Member;
@@ -53,8 +53,7 @@ public final class TestKeyHolder implements AutoCloseable {
                         () -> new ClusterSnapshot(admin.describe(NODE_TIMEOUT)),
                         now -> now.isComplete()
                                 && now.group(group).orElseThrow().replicas().values().stream()
-                                        .allMatch(
-                                                replica -> replica.getStoreFormat() >= StoreLimits.ENCRYPTION_FORMAT));
+                                        .allMatch(replica -> replica.getStoreFormat() >= StoreFormat.ENCRYPTION));
         List<String> addresses = cluster.group(group).orElseThrow().members().stream()
                 .map(Member::getServiceAddress)
                 .toList();

@@ -12,7 +12,7 @@ import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.ByteSize;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.Redundancy;
@@ -105,7 +105,7 @@ public final class MembershipPlanner {
             int copies = policy.replicas().applyAsInt(group.id());
             if (group.code().isEmpty()
                     && !group.isClosed()
-                    && group.description().getStoreFormat() >= StoreLimits.REDUNDANCY_FORMAT
+                    && group.description().getStoreFormat() >= StoreFormat.REDUNDANCY
                     && group.members().size() == copies
                     && present.getCopies() != copies) {
                 steps.add(new MembershipStep.StoreRedundancy(

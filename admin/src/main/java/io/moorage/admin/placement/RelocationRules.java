@@ -4,7 +4,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.Volume;
@@ -62,7 +62,7 @@ public final class RelocationRules {
 
     /** Whether a volume shares data, and the store format of its group cannot end loans. */
     public static boolean needsUpgrade(GroupSnapshot home, Volume volume) {
-        return sharesData(volume) && home.description().getStoreFormat() < StoreLimits.SEPARATION_FORMAT;
+        return sharesData(volume) && home.description().getStoreFormat() < StoreFormat.SEPARATION;
     }
 
     public static boolean isUnfinishedClone(Volume volume) {

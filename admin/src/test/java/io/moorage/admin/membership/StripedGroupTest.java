@@ -14,7 +14,7 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.Redundancy;
@@ -370,7 +370,7 @@ class StripedGroupTest {
                     .setExtentOwners(1)
                     // Four fifths of a disk.
                     .setStoredBytes((4L << 30) / 5)
-                    .setStoreFormat(StoreLimits.REDUNDANCY_FORMAT)
+                    .setStoreFormat(StoreFormat.REDUNDANCY)
                     .setRedundancy(redundancy)
                     .build();
         }

@@ -2,6 +2,7 @@ package io.moorage.client.cluster;
 
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.Member;
@@ -25,9 +26,6 @@ import java.util.stream.Stream;
  * or be left over from a former member. Immutable.
  */
 public final class GroupSnapshot {
-    /** The first store format in which groups store extents for each other's volumes. */
-    private static final int DATA_GROUPS_FORMAT = 3;
-
     private final GroupId id;
     private final SortedMap<String, ReplicaInfo> replicas = new TreeMap<>();
     private final Map<String, NodeReport> nodes;
@@ -229,7 +227,7 @@ public final class GroupSnapshot {
 
     /** Whether all members support data groups, and extents of more than 4 MiB. */
     public boolean knowsDataGroups() {
-        return leader.filter(replica -> replica.getStoreFormat() >= DATA_GROUPS_FORMAT)
+        return leader.filter(replica -> replica.getStoreFormat() >= StoreFormat.DATA_GROUPS)
                 .isPresent();
     }
 

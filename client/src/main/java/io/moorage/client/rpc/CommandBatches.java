@@ -3,6 +3,7 @@ package io.moorage.client.rpc;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.Call;
@@ -90,7 +91,7 @@ public final class CommandBatches {
     }
 
     private GroupId servingGroup(VolumeRef volume, List<Command> commands) {
-        return commands.stream().allMatch(Redirects::mayFollow)
+        return commands.stream().allMatch(command -> CommandTraits.of(command).mayFollowRedirect())
                 ? calls.redirects().current(volume).group()
                 : volume.group();
     }

@@ -5,6 +5,7 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.GroupKeys;
+import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AwaitRequest;
@@ -133,7 +134,7 @@ public final class GroupCalls implements AutoCloseable {
     }
 
     Result submit(GroupId group, Command command, ClientSession.Request request, CallOptions options) {
-        return Redirects.mayFollow(command)
+        return CommandTraits.of(command).mayFollowRedirect()
                 ? redirects.follow(
                         group, command.getVolumeId(), options.deadline(), at -> apply(at, command, request, options))
                 : apply(group, command, request, options);

@@ -3,12 +3,9 @@ package io.moorage.client.rpc;
 import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
-import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ErrorDetail;
-import io.moorage.protocol.v1.ExtentList;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -92,29 +89,5 @@ public final class Redirects {
         if (error.hasAskGroupId()) {
             throw new Redirect(error.getAskGroupId(), error.getMessage(), mayHaveTakenEffect);
         }
-    }
-
-    /** Whether a command means the same in every group. */
-    static boolean mayFollow(Command command) {
-        return switch (command.getOperationCase()) {
-            case EMIGRATE, UPDATE_VOLUME, START_CLONE, MOVE_TREE -> false;
-            case PUT -> namesGroups(command.getPut().getContent().getStored());
-            case APPEND -> namesGroups(command.getAppend().getContent().getStored());
-            case JOIN_EXTENTS -> namesGroups(command.getJoinExtents().getJoined());
-            case MOUNT ->
-                namesGroups(command.getMount().getContent().getStored())
-                        && command.getMount().getStepsList().stream()
-                                .allMatch(step -> namesGroups(step.getContent().getStored()));
-            case COMPACT_FILE ->
-                namesGroups(command.getCompactFile().getContent().getStored());
-            default -> true;
-        };
-    }
-
-    /** An extent without a group is in the group that gets the command. Another one would acknowledge bytes that it does not have. */
-    private static boolean namesGroups(ExtentList list) {
-        return list.getExtentsList().stream()
-                .allMatch(extent ->
-                        !extent.getGroupId().isEmpty() || extent.getHole() || ExtentForms.isChunkReference(extent));
     }
 }

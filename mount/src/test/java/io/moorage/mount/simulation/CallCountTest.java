@@ -11,7 +11,7 @@ import static io.moorage.protocol.v1.MountRequest.CallCase.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.moorage.node.store.GroupStore;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.MountRequest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ class CallCountTest {
 
     @BeforeEach
     void mount() throws IOException {
-        world = new MountSimulation(1, GroupStore.NEWEST_FORMAT, List.of(WritingWorkloads.Scratch::new));
+        world = new MountSimulation(1, StoreFormat.NEWEST, List.of(WritingWorkloads.Scratch::new));
         machine = world.machines.get(0);
         world.cluster.put("d/large", ByteString.copyFrom(new byte[4000]));
         world.cluster.onCall = calls::add;

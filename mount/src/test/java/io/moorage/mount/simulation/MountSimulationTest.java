@@ -2,8 +2,7 @@ package io.moorage.mount.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.moorage.node.store.GroupStore;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
@@ -60,7 +59,7 @@ class MountSimulationTest {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
         long seed = FIRST_SEED;
         for (; seed < FIRST_SEED + count || System.nanoTime() < end; seed++) {
-            run(seed, GroupStore.NEWEST_FORMAT, workloads);
+            run(seed, StoreFormat.NEWEST, workloads);
         }
         System.out.println("the seeds " + FIRST_SEED + " to " + (seed - 1) + " have passed");
     }
@@ -68,8 +67,8 @@ class MountSimulationTest {
     @Test
     void aSeedRepeatsItsRun() throws IOException {
         for (long seed = 1; seed <= 3; seed++) {
-            assertThat(run(seed, GroupStore.NEWEST_FORMAT, WORKLOADS.values()))
-                    .isEqualTo(run(seed, GroupStore.NEWEST_FORMAT, WORKLOADS.values()));
+            assertThat(run(seed, StoreFormat.NEWEST, WORKLOADS.values()))
+                    .isEqualTo(run(seed, StoreFormat.NEWEST, WORKLOADS.values()));
         }
     }
 
@@ -81,7 +80,7 @@ class MountSimulationTest {
         "Ranges,       the stored digest of former bytes"
     })
     void findsTheFaultsOfStoreFormat11(String workload, String finding) throws IOException {
-        search(StoreLimits.TREE_FORMAT, workload, finding);
+        search(StoreFormat.TREES, workload, finding);
     }
 
     /** Runs the daemon with one method that always gives the same answer. */
@@ -123,7 +122,7 @@ class MountSimulationTest {
         Method search = loader.loadClass(getClass().getName())
                 .getDeclaredMethod("search", int.class, String.class, String.class);
         search.setAccessible(true);
-        search.invoke(null, GroupStore.NEWEST_FORMAT, workload, finding);
+        search.invoke(null, StoreFormat.NEWEST, workload, finding);
     }
 
     private static void search(int format, String workload, String finding) throws IOException {

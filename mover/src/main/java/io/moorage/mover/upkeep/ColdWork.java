@@ -13,6 +13,7 @@ import io.moorage.mover.jobs.JobRunner;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Pace;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.ColdStoreAccess;
 import io.moorage.protocol.v1.ColdStoreUsage;
 import io.moorage.protocol.v1.ColdSurvey;
@@ -61,7 +62,7 @@ public final class ColdWork implements SurveyJob.Finder {
         }
         Map<String, VolumeWish> wishes = new HashMap<>();
         present.forEachVolume((home, volume) -> {
-            if (present.snapshot().group(home).orElseThrow().description().getStoreFormat() < ColdPlaces.FORMAT) {
+            if (present.snapshot().group(home).orElseThrow().description().getStoreFormat() < StoreFormat.COLD_STORES) {
                 return;
             }
             Optional<VolumeWish> wish = wish(volume);

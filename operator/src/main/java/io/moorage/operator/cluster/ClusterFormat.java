@@ -7,7 +7,7 @@ import io.moorage.client.rpc.ClusterAdmin;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Names;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.NodeInfo;
 import java.util.IntSummaryStatistics;
 import java.util.List;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record ClusterFormat(int allowed, Optional<String> waitsFor) {
     /** The newest format of the releases that do not report theirs. */
-    private static final int NEWEST_UNREPORTED = StoreLimits.REDUNDANCY_FORMAT;
+    private static final int NEWEST_UNREPORTED = StoreFormat.REDUNDANCY;
 
     /** @param snapshot with the nodes in the order of their ordinals, also those that are being removed */
     static ClusterFormat of(StorageCluster cluster, ClusterSnapshot snapshot) {

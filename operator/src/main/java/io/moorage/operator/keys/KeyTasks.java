@@ -16,7 +16,7 @@ import io.moorage.operator.common.GroupIds;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Reasons;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Extent;
@@ -188,8 +188,7 @@ public final class KeyTasks {
             StorageCluster cluster, MoorageClient client, GroupId id, GroupState state, Surroundings around) {
         ClusterSnapshot snapshot = new ClusterSnapshot(client.admin().describe(NODE_TIMEOUT));
         GroupSnapshot group = snapshot.group(id).orElse(null);
-        if (group == null
-                || !group.keys().exist() && group.description().getStoreFormat() < StoreLimits.ENCRYPTION_FORMAT) {
+        if (group == null || !group.keys().exist() && group.description().getStoreFormat() < StoreFormat.ENCRYPTION) {
             return false;
         }
         List<Volume> volumes = volumesOf(cluster, snapshot, group, around.volumes.get());

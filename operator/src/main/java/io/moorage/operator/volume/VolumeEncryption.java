@@ -17,7 +17,7 @@ import io.moorage.operator.keys.KeySources;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.operator.volume.VolumeLocator.VolumeLocation;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.KeyRing;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -82,7 +82,7 @@ final class VolumeEncryption {
                     new Explanation(
                             "SharesData",
                             "spec.encryption is set, and the volume needs its own copy of the data that it shares with other volumes. That"
-                                    + " takes store format " + StoreLimits.SEPARATION_FORMAT + ", but its group has "
+                                    + " takes store format " + StoreFormat.SEPARATION + ", but its group has "
                                     + group.group().description().getStoreFormat()
                                     + "; finish the upgrade of all storage nodes, and do not set their storage.max-format lower"));
         }

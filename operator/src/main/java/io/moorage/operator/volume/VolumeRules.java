@@ -6,7 +6,7 @@ import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.operator.common.Explanation;
 import io.moorage.protocol.EntryEncryption;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.RetentionMode;
 import java.util.Objects;
 import java.util.Optional;
@@ -41,7 +41,7 @@ public final class VolumeRules {
     /** Says which rules a group does not apply yet. A format of 0 is not known. */
     static Optional<Explanation> problem(io.moorage.protocol.v1.VolumeSpec spec, int storeFormat) {
         if (storeFormat == 0
-                || storeFormat >= StoreLimits.RULES_FORMAT
+                || storeFormat >= StoreFormat.RULES
                 || !(spec.hasDefaultRetention() || EntryEncryption.isRequired(spec))) {
             return Optional.empty();
         }
@@ -49,7 +49,7 @@ public final class VolumeRules {
                 "RulesOnlyForS3",
                 "its default " + (spec.hasDefaultRetention() ? "retention" : "encryption")
                         + " is enforced only for S3, because its group has store format " + storeFormat + " and needs "
-                        + StoreLimits.RULES_FORMAT
+                        + StoreFormat.RULES
                         + "; finish the upgrade of all storage nodes, and remove storage.max-format"));
     }
 }

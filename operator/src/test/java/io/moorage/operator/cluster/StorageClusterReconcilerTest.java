@@ -54,7 +54,6 @@ import io.moorage.crds.VolumeSpec.Encryption;
 import io.moorage.crds.VolumeSpec.Isolation;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.crds.VolumeStatus;
-import io.moorage.node.store.GroupStore;
 import io.moorage.operator.cluster.StorageClusterReconciler.OperatorEnvironment;
 import io.moorage.operator.cluster.certificates.ClusterCertificates;
 import io.moorage.operator.cluster.groups.GroupTasks;
@@ -70,6 +69,7 @@ import io.moorage.operator.volume.SnapshotReconciler;
 import io.moorage.operator.volume.VolumeCatalogs;
 import io.moorage.operator.volume.VolumeReconciler;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -284,7 +284,7 @@ class StorageClusterReconcilerTest {
     @Test
     void storeFormatWaitsForANodeWithoutReplicas() throws Exception {
         String maxFormat = "MOORAGE_STORAGE_MAX_FORMAT";
-        int former = GroupStore.NEWEST_FORMAT - 1;
+        int former = StoreFormat.NEWEST - 1;
         try (InProcessCluster nodes = InProcessCluster.withoutGroups(
                 directory, "main-node-", 2, Map.of("MOORAGE_UPGRADE_AWAIT_OPERATOR", "true"))) {
             nodes.stop(1);
@@ -310,10 +310,10 @@ class StorageClusterReconcilerTest {
                                     condition.getMessage().endsWith("waits for main-node-1 (does not answer)")));
             assertThat(formats.get()).containsExactly(former);
 
-            nodes.configure(1, maxFormat, "" + GroupStore.NEWEST_FORMAT);
+            nodes.configure(1, maxFormat, "" + StoreFormat.NEWEST);
             nodes.start(1);
             await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(formats.get()).containsExactly(GroupStore.NEWEST_FORMAT));
+                    .untilAsserted(() -> assertThat(formats.get()).containsExactly(StoreFormat.NEWEST));
         }
     }
 

@@ -40,7 +40,7 @@ import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.testing.FakeVolumeOperations;
 import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.RetentionMode;
@@ -280,7 +280,7 @@ class VolumeReconcilerTest {
 
     @Test
     void tellsStorageNodesTheDefaultsAndReportsAGroupThatDoesNotApplyThem() {
-        nodes.storeFormat(StoreLimits.RULES_FORMAT - 1);
+        nodes.storeFormat(StoreFormat.RULES - 1);
         ready(
                 "v",
                 spec -> spec.versioning(Versioning.ENABLED)

@@ -1,7 +1,7 @@
 package io.moorage.node.config;
 
-import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.InProcess;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.ConfigSource;
@@ -133,10 +133,7 @@ public record NodeConfig(
                         directory(settings),
                         settings.size("storage.reserve-bytes", 0, MIB, Long.MAX_VALUE),
                         (int) settings.number(
-                                "storage.max-format",
-                                GroupStore.NEWEST_FORMAT,
-                                GroupStore.FIRST_FORMAT,
-                                GroupStore.NEWEST_FORMAT),
+                                "storage.max-format", StoreFormat.NEWEST, StoreFormat.FIRST, StoreFormat.NEWEST),
                         settings.flag("upgrade.await-operator", false)),
                 new Network(
                         settings.text("network.host", "127.0.0.1"),

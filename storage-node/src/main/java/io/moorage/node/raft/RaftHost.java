@@ -33,7 +33,7 @@ import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.rpc.PeerClient.PreVote;
 import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.PreVoteRequest;
@@ -287,7 +287,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** See {@link TimeCorrection#run}. For a group that this node leads, and one thread at a time. */
     public void correctTime(UUID group) {
-        if (replica(group).store().format() >= StoreLimits.TIME_CORRECTION_FORMAT) {
+        if (replica(group).store().format() >= StoreFormat.TIME_CORRECTION) {
             timeCorrection.run(new LedGroup(groups, peers, group));
         }
     }

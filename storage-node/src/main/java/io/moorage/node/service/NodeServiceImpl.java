@@ -12,6 +12,7 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.AllowFormatRequest;
@@ -278,11 +279,11 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
     @Override
     public void setKeys(SetKeysRequest request, StreamObserver<SetKeysResponse> observer) {
         GrpcCalls.answer(executor, observer, () -> {
-            if (config.storage().maxFormat() < StoreLimits.ENCRYPTION_FORMAT) {
+            if (config.storage().maxFormat() < StoreFormat.ENCRYPTION) {
                 throw CallException.refused(
                         ErrorCode.ERROR_CODE_UNSAFE,
                         "storage.max-format is " + config.storage().maxFormat() + "; encryption needs "
-                                + StoreLimits.ENCRYPTION_FORMAT);
+                                + StoreFormat.ENCRYPTION);
             }
             raft.encrypted().setKeys(GrpcCalls.groupId(request.getGroupId()), request.getKeys());
             return SetKeysResponse.getDefaultInstance();

@@ -13,6 +13,7 @@ import io.moorage.node.store.StoreView.EntryPage;
 import io.moorage.node.store.ValuePages;
 import io.moorage.node.store.command.CommandValidator;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AnswerBatch;
 import io.moorage.protocol.v1.Barrier;
@@ -29,8 +30,6 @@ import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ListVersionsRequest;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.ListVolumesResponse;
-import io.moorage.protocol.v1.MountCommand;
-import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.ReadConcern;
 import io.moorage.protocol.v1.ReadContentsRequest;
 import io.moorage.protocol.v1.ReadContentsResponse;
@@ -44,7 +43,6 @@ import io.moorage.protocol.v1.StatResponse;
 import io.moorage.protocol.v1.StoreServiceGrpc;
 import io.moorage.protocol.v1.SubmitRequest;
 import io.moorage.protocol.v1.SubmitResponse;
-import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.VersionSelector;
 import io.moorage.protocol.v1.Volume;
 import java.util.Optional;
@@ -52,7 +50,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * Commands and reads of the groups on this node. Clients send them over long-lived streams ({@link CallStream}); {@link FeedCalls} has
@@ -142,9 +139,10 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         if (raft.isLeader(group)) {
             raft.replica(group).store().checkEncrypted(request.getCommand());
         }
+        CommandTraits.Space needed = CommandTraits.of(request.getCommand()).space();
         // Only the leader checks its disk: other members answer NOT_LEADER.
-        if (takesSpace(request.getCommand()) && raft.isLeader(group)) {
-            if (bringsData(request.getCommand())) {
+        if (needed != CommandTraits.Space.NONE && raft.isLeader(group)) {
+            if (needed == CommandTraits.Space.DATA) {
                 space.requireRoom();
             } else {
                 space.requireRoomForEntry();
@@ -166,51 +164,6 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                 throw CallException.slowDown(refusal.getMessage(), 200);
             }
         }
-    }
-
-    /** Whether a command needs space. Deletes must work on a full disk. */
-    private static boolean takesSpace(Command command) {
-        return switch (command.getOperationCase()) {
-            case PUT, APPEND, COPY, MAKE_DIRECTORY, CREATE_VOLUME, COMPOSE, SET_ATTRIBUTES, HOLD_EXTENTS, MOVE_TREE ->
-                true;
-            case COPY_AS_OF, RESTORE_STATE, START_RESTORE, START_CLONE, CONTINUE_CLONE -> true;
-            case IMPORT_RECORDS ->
-                command.getImportRecords().hasNext()
-                        && !command.getImportRecords().getSealed();
-            case TRANSACT -> takesSpace(command.getTransact());
-            case MOUNT -> takesSpace(command.getMount());
-            case COMPACT_FILE -> command.getCompactFile().hasContent();
-            default -> false;
-        };
-    }
-
-    /** Whether a command that takes space has content with it. The content of others is in extent files already. */
-    private static boolean bringsData(Command command) {
-        return command.hasTransact()
-                || command.hasContinueClone()
-                || command.hasImportRecords()
-                || command.getPut().getContent().hasInline()
-                || command.getAppend().getContent().hasInline()
-                || command.getMount().getContent().hasInline()
-                || command.getMount().getStepsList().stream()
-                        .anyMatch(step -> step.getContent().hasInline())
-                || command.getCompactFile().getContent().hasInline();
-    }
-
-    private static boolean takesSpace(MountCommand mount) {
-        MountRequest call = mount.getCall();
-        return mount.hasContent()
-                || call.hasCreate()
-                || call.hasCreateUnnamed()
-                || call.hasLink()
-                || call.hasCopy()
-                || call.getWrite().getFields().hasSetAttribute()
-                || mount.getStepsList().stream().anyMatch(StoreServiceImpl::takesSpace);
-    }
-
-    private static boolean takesSpace(Transact transact) {
-        return Stream.concat(transact.getSuccessList().stream(), transact.getOtherwiseList().stream())
-                .anyMatch(operation -> operation.hasPut() || operation.hasIncrement());
     }
 
     private CompletableFuture<Answer.Builder> readTree(ReadTreeRequest request, long deadline) {

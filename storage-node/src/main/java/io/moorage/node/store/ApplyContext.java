@@ -10,7 +10,7 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
-import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Done;
@@ -57,6 +57,7 @@ final class ApplyContext {
     final List<String> mountedKeys = new ArrayList<>();
 
     boolean hasNewRedundancy;
+    boolean hasNewPeakTime;
 
     private final long term;
     private final long index;
@@ -154,7 +155,7 @@ final class ApplyContext {
     Result.Builder apply(Command command) {
         hidden = command.getHidden();
         CommandValidator.check(command);
-        if (format() >= EntryEncryption.FORMAT) {
+        if (format() >= StoreFormat.CLUSTER_KEYS) {
             CommandValidator.checkKeyName(command);
         }
         largeRestore.checkAllowed(command);
@@ -299,15 +300,15 @@ final class ApplyContext {
 
     /** @throws GroupStore.IncompatibleFormatException if this build does not support the format; the replica must stop */
     private void raiseFormat(int next) {
-        if (next > GroupStore.NEWEST_FORMAT) {
+        if (next > StoreFormat.NEWEST) {
             throw new GroupStore.IncompatibleFormatException(next);
         }
         if (next > format) {
-            if (format < 3) {
-                // The first format in which other groups store extents of a volume.
+            if (format < StoreFormat.DATA_GROUPS) {
+
                 volumes.all().forEach(VolumeState::assignOwnerId);
             }
-            if (format < 7) {
+            if (format < StoreFormat.FORMS) {
                 volumes.all().forEach(volume -> volume.applyFormPolicy(FormPolicy.getDefaultInstance(), next));
             }
             format = next;

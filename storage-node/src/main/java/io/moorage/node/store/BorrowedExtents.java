@@ -6,6 +6,7 @@ import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.record.ExtentRecord;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.LoanTotal;
 import java.nio.ByteBuffer;
@@ -72,14 +73,14 @@ final class BorrowedExtents {
     private void lend(VolumeState lender, VolumeState borrower, Extent extent, int count) {
         references.add(lender, extent);
         lender.lentExtents++;
-        lender.dirty |= context.format() >= 6;
+        lender.dirty |= context.format() >= StoreFormat.CLONES;
         count(borrower, lender.id, extent, 1);
         put(borrower, extent, new Loan(count, lender.id));
     }
 
     /** @param change 1 for a new loan, -1 for one that ends */
     private void count(VolumeState borrower, long lender, Extent extent, int change) {
-        if (context.format() >= 6 && (borrower.borrowedExtents == 0 || !borrower.loans.isEmpty())) {
+        if (context.format() >= StoreFormat.CLONES && (borrower.borrowedExtents == 0 || !borrower.loans.isEmpty())) {
             LoanTotal before = borrower.loans.getOrDefault(lender, LoanTotal.getDefaultInstance());
             LoanTotal after = LoanTotal.newBuilder()
                     .setLenderId(lender)
@@ -195,7 +196,7 @@ final class BorrowedExtents {
                                 .build());
             }
             if (more) {
-                if (context.format() >= 6 && !returned.isEmpty()) {
+                if (context.format() >= StoreFormat.CLONES && !returned.isEmpty()) {
                     // Otherwise RocksDB would step over all deleted records again for each portion.
                     context.transaction.put(Family.META, record, returned.get(returned.size() - 1));
                 }

@@ -5,6 +5,7 @@ import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.ExtentForms;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeFeed;
 import io.moorage.protocol.v1.ChangeKind;
@@ -32,9 +33,6 @@ import java.util.TreeMap;
  * same changes, and a reader can continue on any of them.
  */
 final class ChangeFeedWriter {
-    /** The first store format whose feed says which version a DeleteVersion removed. */
-    static final int REMOVED_VERSIONS_FORMAT = 12;
-
     private static final long DEFAULT_MAX_COUNT = 100_000;
     private static final long DEFAULT_MAX_VALUE_BYTES = 64L << 20;
 
@@ -168,7 +166,7 @@ final class ChangeFeedWriter {
                 .setTimeMs(context.timeMs)
                 .setEntryKind(described == null ? EntryKind.ENTRY_KIND_FILE : described.getKind())
                 .setDeleteMarker(cause.deleteMarker());
-        if (cause.removed() != null && context.format() >= REMOVED_VERSIONS_FORMAT) {
+        if (cause.removed() != null && context.format() >= StoreFormat.REMOVED_VERSIONS) {
             change.setRemovedVersion(
                     cause.removed().getVersioned() ? cause.removed().getVersion() : 0);
         }

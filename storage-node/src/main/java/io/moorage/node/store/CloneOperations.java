@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CloneProgress;
 import io.moorage.protocol.v1.ContinueClone;
@@ -78,7 +79,7 @@ final class CloneOperations {
                         start.getVersion() == 0
                                 ? ReplicationOperations.consistentVersion(context, source)
                                 : start.getVersion());
-        if (context.format() >= 8) {
+        if (context.format() >= StoreFormat.USABLE_CLONES) {
             estimateUsage(source, progress);
             new VolumeState(Volume.newBuilder().setSpec(start.getSpec()).build())
                     .checkQuota(progress.getEntriesLeft(), progress.getBytesLeft());

@@ -3,6 +3,7 @@ package io.moorage.node.store;
 import io.moorage.node.kv.Family;
 import io.moorage.node.store.ChangeFeedWriter.Cause;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.VersioningState;
@@ -291,7 +292,9 @@ final class CurrentEntries {
     void removeNoncurrent(VolumeState volume, byte[] key, Entry entry) {
         noncurrent.remove(volume, key, entry);
         if (volume.isRead(entry.getVersion(), context.version, context.leaseMs)) {
-            long since = context.format() >= 5 ? HistoryRecord.NONCURRENT + entry.getVersion() : context.version;
+            long since = context.format() >= StoreFormat.EARLIER_STATES
+                    ? HistoryRecord.NONCURRENT + entry.getVersion()
+                    : context.version;
             addHistory(volume, key, since, entry);
         } else {
             references.releaseAll(volume, entry);
@@ -313,7 +316,7 @@ final class CurrentEntries {
             publish(volume, key, null, now, Cause.RESTORED.byRemovalOf(doomed));
         }
         boolean isPublished = current == null && now != null;
-        if (!isPublished && !Keys.isHidden(key) && context.format() >= ChangeFeedWriter.REMOVED_VERSIONS_FORMAT) {
+        if (!isPublished && !Keys.isHidden(key) && context.format() >= StoreFormat.REMOVED_VERSIONS) {
             changeFeed.record(volume, key, null, null, Cause.VERSION_REMOVED.byRemovalOf(doomed));
         }
         return now;

@@ -1,16 +1,17 @@
 package io.moorage.node.store;
 
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentLists;
 import io.moorage.protocol.FileModes;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MetadataItem;
-import io.moorage.protocol.v1.MountCommand;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.Transact;
 import java.util.List;
@@ -29,7 +30,7 @@ final class DefaultEncryption {
     private DefaultEncryption() {}
 
     static boolean applies(VolumeState volume, int format) {
-        return format >= StoreLimits.RULES_FORMAT && EntryEncryption.isRequired(volume.spec);
+        return format >= StoreFormat.RULES && EntryEncryption.isRequired(volume.spec);
     }
 
     /**
@@ -61,16 +62,7 @@ final class DefaultEncryption {
                         put.getContent().hasStored()
                                 ? -1
                                 : put.getContent().getInline().size());
-        return Stream.concat(
-                Stream.of(
-                        isExempt ? Content.getDefaultInstance() : put.getContent(),
-                        command.getAppend().getContent(),
-                        command.getMount().getContent(),
-                        command.getCompactFile().getContent(),
-                        Content.newBuilder()
-                                .setStored(command.getJoinExtents().getJoined())
-                                .build()),
-                command.getMount().getStepsList().stream().map(MountCommand::getContent));
+        return command.hasPut() && isExempt ? Stream.empty() : CommandTraits.of(command).contents().stream();
     }
 
     private static boolean isEncrypted(Content content, Predicate<String> isKeyName) {

@@ -8,7 +8,7 @@ import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.Emigrate;
 import io.moorage.protocol.v1.ErrorCode;
@@ -64,7 +64,7 @@ final class Emigration {
     }
 
     private void start(VolumeState volume, ByteString target) {
-        if (context.format() < StoreLimits.SEPARATION_FORMAT) {
+        if (context.format() < StoreFormat.SEPARATION) {
             checkSharesNothing(volume);
         }
         if (volume.migration != null && volume.migration.getTargetGroupId().equals(target)) {

@@ -11,6 +11,7 @@ import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.ContentMetadata;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentLists;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Content;
@@ -79,7 +80,7 @@ final class EntryOperations {
         checkUpload(volume, append.getContent());
         Entry old = context.currentEntry(volume.id, key);
         Preconditions.check(conditionOf(append, old), append.getKey(), old);
-        if (context.format() >= EntryEncryption.FORMAT) {
+        if (context.format() >= StoreFormat.CLUSTER_KEYS) {
             Preconditions.checkAttribute(append.getPrecondition(), append.getKey(), old);
         }
         long size = (old == null ? 0 : old.getSize()) + sizeOf(append.getContent());
@@ -95,7 +96,7 @@ final class EntryOperations {
                     ErrorCode.ERROR_CODE_TOO_LARGE,
                     KeyRules.show(append.getKey()) + " would have " + extents + " extents; at most "
                             + StoreLimits.MAX_EXTENTS
-                            + (context.format() >= 4
+                            + (context.format() >= StoreFormat.JOINS
                                     ? " are allowed: try again later, as short ones are being joined"
                                     : " are allowed: copy it to a new key, which joins them"));
         }
@@ -132,7 +133,7 @@ final class EntryOperations {
     /** An append expects a file without encryption also if another one has just given the file the same default. */
     private Precondition conditionOf(Append append, Entry old) {
         Precondition condition = append.getPrecondition();
-        return context.format() >= StoreLimits.RULES_FORMAT
+        return context.format() >= StoreFormat.RULES
                         && old != null
                         && condition.getLacksAttribute().equals(EntryEncryption.ATTRIBUTE)
                         && DefaultEncryption.fits(old, append.getContent())
@@ -156,7 +157,7 @@ final class EntryOperations {
         int extents = old.getExtentsCount()
                 - join.getExtentsCount()
                 + joined.getStored().getExtentsCount();
-        if (context.format() >= 7 && extents > StoreLimits.MAX_EXTENTS) {
+        if (context.format() >= StoreFormat.FORMS && extents > StoreLimits.MAX_EXTENTS) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_TOO_LARGE,
                     KeyRules.show(join.getKey()) + " would have " + extents + " extents; at most "
@@ -310,7 +311,7 @@ final class EntryOperations {
         boolean hadDigests = entry.getDigestsCount() > 0;
         clearDigests(entry);
         FileFields.dropContentMetadata(entry, format);
-        if (format >= StoreLimits.REPLACEMENT_FORMAT && (hadDigests || entry.getAttributesCount() < attributes)) {
+        if (format >= StoreFormat.REPLACEMENT && (hadDigests || entry.getAttributesCount() < attributes)) {
             long before = entry.getAttributesList().stream()
                     .filter(item -> item.getName().compareTo(ContentMetadata.HAD_DIGEST) < 0)
                     .count();

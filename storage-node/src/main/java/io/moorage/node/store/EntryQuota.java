@@ -4,6 +4,7 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Entry;
@@ -47,7 +48,7 @@ final class EntryQuota {
         this.context = context;
         this.noncurrent = noncurrent;
         this.volume = volume;
-        this.applies = context.format() >= StoreLimits.RULES_FORMAT && volume.spec.getQuotaEntries() > 0;
+        this.applies = context.format() >= StoreFormat.RULES && volume.spec.getQuotaEntries() > 0;
     }
 
     /** Counts a new current entry for a key, and the directories that it needs. */

@@ -3,13 +3,12 @@ package io.moorage.node.store;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.MountErrors;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.Lease;
-import io.moorage.protocol.v1.VersioningState;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -34,7 +33,7 @@ final class Exclusions {
     }
 
     /**
-     * Checks a command that names keys. Has no default case, so that a new command cannot bypass it unnoticed.
+     * Checks a command that names keys.
      *
      * @throws Refusal MOUNTED_EXCLUSIVELY
      */
@@ -43,50 +42,16 @@ final class Exclusions {
         if (context.leases.exclusive(volume).isEmpty()) {
             return;
         }
-        Stream<Lease> holders = switch (command.getOperationCase()) {
-            case PUT -> ofKey(volume, command.getPut().getKey());
-            case APPEND -> ofKey(volume, command.getAppend().getKey());
-            case DELETE -> ofKey(volume, command.getDelete().getKey());
-            case MAKE_DIRECTORY -> ofKey(volume, command.getMakeDirectory().getKey());
-            case REMOVE_DIRECTORY -> ofKey(volume, command.getRemoveDirectory().getKey());
-            case COMPOSE -> ofKey(volume, command.getCompose().getKey());
-            case SET_LOCK -> ofKey(volume, command.getSetLock().getKey());
-            case DELETE_VERSION -> ofKey(volume, command.getDeleteVersion().getKey());
-            case DELETE_TREE -> ofTrees(volume, command.getDeleteTree().getPrefix());
-            case RENAME ->
-                ofTrees(
-                        volume,
-                        command.getRename().getFrom(),
-                        command.getRename().getTo());
-            case COPY -> ofTrees(volume, command.getCopy().getTo());
-            case COPY_AS_OF -> ofTrees(volume, command.getCopyAsOf().getCopy().getTo());
-            case RESTORE_STATE -> ofTrees(volume, command.getRestoreState().getPath());
-            case START_RESTORE -> ofTrees(volume, command.getStartRestore().getPath());
-            case REVOKE_LEASE -> ofLeasedKeys(volume, command.getRevokeLease().getLeaseId());
-            case TRANSACT ->
-                Stream.concat(
-                                command.getTransact().getSuccessList().stream(),
-                                command.getTransact().getOtherwiseList().stream())
-                        .flatMap(operation -> ofOperation(volume, operation));
-            // Versioning makes mounts read-only, and cannot always be turned off again.
-            case UPDATE_VOLUME ->
-                command.getUpdateVolume().getSpec().getVersioning() == VersioningState.VERSIONING_STATE_UNVERSIONED
-                        ? Stream.empty()
-                        : ofTrees(volume, "");
-            // The volume may only seem empty.
-            case DELETE_VOLUME -> command.getDeleteVolume().getForce() ? Stream.empty() : ofTrees(volume, "");
-            // These name files by their ids, and are checked when the keys are known.
-            case MOUNT -> Stream.empty();
-            case SET_ATTRIBUTES, SET_VERSIONING, MOVE_TREE, GRANT_LEASE, KEEP_LEASE_ALIVE, EXPIRE_LEASES ->
-                Stream.empty();
-            case CREATE_VOLUME, SET_REPLICATION, START_CLONE, CONTINUE_CLONE -> Stream.empty();
-            case CREATE_PIN, RENEW_PIN, RELEASE_PIN, CLAIM_CHUNKS, SWEEP_HISTORY, NOTE_READS -> Stream.empty();
-            case JOIN_EXTENTS, HOLD_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES, MOVE_EXTENTS -> Stream.empty();
-            case CONTINUE_RESTORE, EMIGRATE, IMPORT_RECORDS, BUILD_TREE, COMPACT_FILE -> Stream.empty();
-            case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, SET_CLOSED, SET_REDUNDANCY, OPERATION_NOT_SET ->
-                Stream.empty();
-        };
-        holders.forEachOrdered(holder -> refuseUnless(holder, NO_SESSION));
+        CommandTraits traits = CommandTraits.of(command);
+        for (String key : traits.changedKeys()) {
+            refuseUnless(holderOf(volume, key), NO_SESSION);
+        }
+        for (String key : traits.changedTrees()) {
+            refuseUnless(holderOfTree(volume, key), NO_SESSION);
+        }
+        if (traits.revokedLease() != 0) {
+            ofLeasedKeys(volume, traits.revokedLease()).forEachOrdered(holder -> refuseUnless(holder, NO_SESSION));
+        }
     }
 
     /** Refuses with MOUNTED_EXCLUSIVELY unless a session may change the entry of a key. */
@@ -141,25 +106,9 @@ final class Exclusions {
         return above != null && key.startsWith(above.getKey()) ? above.getValue() : null;
     }
 
-    private Stream<Lease> ofKey(long volume, String key) {
-        return Stream.ofNullable(holderOf(volume, key));
-    }
-
-    private Stream<Lease> ofTrees(long volume, String... keys) {
-        return Stream.of(keys).flatMap(key -> Stream.ofNullable(holderOfTree(volume, key)));
-    }
-
     private Stream<Lease> ofLeasedKeys(long volume, long lease) {
-        return Leases.keys(context.transaction, volume, lease).stream().flatMap(key -> ofKey(volume, Keys.text(key)));
-    }
-
-    private Stream<Lease> ofOperation(long volume, KvOperation operation) {
-        return switch (operation.getOperationCase()) {
-            case PUT -> ofKey(volume, operation.getPut().getKey());
-            case DELETE -> ofKey(volume, operation.getDelete().getKey());
-            case INCREMENT -> ofKey(volume, operation.getIncrement().getKey());
-            case GET, RANGE, OPERATION_NOT_SET -> Stream.empty();
-        };
+        return Leases.keys(context.transaction, volume, lease).stream()
+                .flatMap(key -> Stream.ofNullable(holderOf(volume, Keys.text(key))));
     }
 
     private static void refuseUnless(@Nullable Lease holder, long session) {

@@ -6,6 +6,7 @@ import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.MountErrors;
 import io.moorage.protocol.SharedLimit;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.BatchCall;
 import io.moorage.protocol.v1.DeferredChange;
@@ -82,7 +83,7 @@ final class ExclusiveSessions {
 
     private boolean hasRoom(VolumeState volume, String user) {
         Collection<Lease> all = context.leases.exclusive(volume.id).values();
-        return context.format() < StoreLimits.RULES_FORMAT
+        return context.format() < StoreFormat.RULES
                 ? all.size() < StoreLimits.MAX_EXCLUSIONS
                 : SharedLimit.admits(
                         StoreLimits.MAX_EXCLUSIONS,

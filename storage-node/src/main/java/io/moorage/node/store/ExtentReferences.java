@@ -11,6 +11,7 @@ import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.ExtentForms;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
@@ -349,7 +350,7 @@ final class ExtentReferences {
     void move(VolumeState volume, MoveExtents move) {
         context.checkUploadAge(move.getListedAtMs());
         for (MovedExtent moved : move.getExtentsList()) {
-            if (moved.hasLenderId() && context.format() >= StoreLimits.SEPARATION_FORMAT) {
+            if (moved.hasLenderId() && context.format() >= StoreFormat.SEPARATION) {
                 replaceLoan(volume, moved);
                 continue;
             }

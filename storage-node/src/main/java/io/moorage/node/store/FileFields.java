@@ -5,6 +5,7 @@ import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.ContentMetadata;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.PosixMetadata;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Entry;
@@ -136,9 +137,7 @@ final class FileFields {
             fields.setModified(change.getModifiedNow() ? time(timeMs) : change.getModified());
             removeMetadata(
                     entry,
-                    format >= StoreLimits.REPLACEMENT_FORMAT
-                            ? ContentMetadata::describesTime
-                            : PosixMetadata.MTIME::equals);
+                    format >= StoreFormat.REPLACEMENT ? ContentMetadata::describesTime : PosixMetadata.MTIME::equals);
         }
         if (change.hasSetAttribute() || !change.getRemoveAttribute().isEmpty()) {
             changeAttributes(fields, change);
@@ -186,7 +185,7 @@ final class FileFields {
 
     /** Removes the times and digests that clients have stored for the former bytes of an entry, in any volume. */
     static void dropContentMetadata(Entry.Builder entry, int format) {
-        if (format >= StoreLimits.REPLACEMENT_FORMAT) {
+        if (format >= StoreFormat.REPLACEMENT) {
             removeMetadata(entry, ContentMetadata::describesContent);
         }
     }

@@ -9,8 +9,9 @@ import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.MountValidator;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.FileModes;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeKind;
@@ -107,8 +108,8 @@ final class FileTree {
             default -> reproduces ? Writer.COPY : Writer.CLIENT;
         };
         copiesDirectory = MountValidator.copyOf(command).getFrom().endsWith("/");
-        broughtTag = MountValidator.linkTagOf(command);
-        if (broughtTag != 0 && context.format() >= StoreLimits.LINK_FORMAT) {
+        broughtTag = CommandTraits.of(command).linkTag();
+        if (broughtTag != 0 && context.format() >= StoreFormat.LINKS) {
             writer = Writer.COPY;
         }
     }
@@ -185,7 +186,7 @@ final class FileTree {
 
     /** Returns an entry as it is to be stored: with its fields and its id. Creates the directories above it. */
     Entry adopt(VolumeState volume, byte[] keyBytes, @Nullable Entry old, Entry now, Cause cause) {
-        boolean hasLinks = context.format() >= StoreLimits.LINK_FORMAT;
+        boolean hasLinks = context.format() >= StoreFormat.LINKS;
         long tag = hasLinks ? tagFor(volume, keyBytes, now, cause) : 0;
         Entry tagged = hasLinks ? HardLinks.withTag(now, tag) : now;
         return volume.tree == null || Keys.isHidden(keyBytes)
@@ -274,7 +275,7 @@ final class FileTree {
      * targets of links by the id, so a reader would get parts of both versions.
      */
     private boolean replacesBytes(@Nullable Entry old, Entry now, Cause cause) {
-        return context.format() >= StoreLimits.REPLACEMENT_FORMAT
+        return context.format() >= StoreFormat.REPLACEMENT
                 && old != null
                 && writer != Writer.MOUNT
                 && !cause.equals(Cause.APPENDED)
@@ -306,7 +307,7 @@ final class FileTree {
                     ? entry.getPosix().toBuilder()
                     : FileFields.inherited(parent, entry).setChanged(FileFields.time(entry.getModifiedAtMs()));
             FileFields.complete(fields, entry);
-            boolean hasTag = HardLinks.tagOf(entry) != 0 && context.format() >= StoreLimits.LINK_FORMAT;
+            boolean hasTag = HardLinks.tagOf(entry) != 0 && context.format() >= StoreFormat.LINKS;
             Entry joined = hasTag ? context.links.join(volume, key, entry, Arrival.MOVED) : null;
             if (joined != null) {
                 Entry stored = entries.rewrite(volume, Keys.utf8(key), entry, joined);

@@ -10,7 +10,8 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.CommandTraits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Extent;
@@ -59,12 +60,6 @@ public final class GroupStore implements AutoCloseable {
     /** What {@link #nextLeaseEndMs} returns if there are no leases. */
     public static final long NO_LEASES = Long.MAX_VALUE;
 
-    /** The format of an empty store. Released logs begin in it, so it cannot change. */
-    public static final int FIRST_FORMAT = 2;
-
-    /** The newest format that this build supports. */
-    public static final int NEWEST_FORMAT = 15;
-
     /** Hashes of this many log entries are kept for comparison with the leader's. */
     private static final int MAX_RECENT_HASHES = 1024;
 
@@ -80,6 +75,7 @@ public final class GroupStore implements AutoCloseable {
     private volatile Position position;
     private volatile int format;
     private volatile Redundancy redundancy;
+    private volatile boolean hasPeakTime;
 
     /**
      * The log entry applied last, and what depends on it.
@@ -164,9 +160,9 @@ public final class GroupStore implements AutoCloseable {
 
         IncompatibleFormatException(int format) {
             super(
-                    "the store has format " + format + ", and this build reads formats " + FIRST_FORMAT + " to "
-                            + NEWEST_FORMAT + ": "
-                            + (format > NEWEST_FORMAT
+                    "the store has format " + format + ", and this build reads formats " + StoreFormat.FIRST + " to "
+                            + StoreFormat.NEWEST + ": "
+                            + (format > StoreFormat.NEWEST
                                     ? "run the release that raised it, or a later one"
                                     : "run the build that wrote it; to upgrade, copy the volumes out with that build and in with this one"));
         }
@@ -199,12 +195,12 @@ public final class GroupStore implements AutoCloseable {
         if (value == null && store.get(Family.META, Keys.APPLIED) == null) {
             store.write(
                     List.of(),
-                    List.of(new KeyValueStore.Mutation(Family.META, Keys.FORMAT, formatRecord(FIRST_FORMAT))));
+                    List.of(new KeyValueStore.Mutation(Family.META, Keys.FORMAT, formatRecord(StoreFormat.FIRST))));
             return;
         }
         // Format 1 did not write its number.
         int format = value == null ? 1 : ByteBuffer.wrap(value).getInt();
-        if (format < FIRST_FORMAT || format > NEWEST_FORMAT) {
+        if (format < StoreFormat.FIRST || format > StoreFormat.NEWEST) {
             throw new IncompatibleFormatException(format);
         }
     }
@@ -217,6 +213,7 @@ public final class GroupStore implements AutoCloseable {
         position = Position.parse(store.get(Family.META, Keys.APPLIED));
         format = ByteBuffer.wrap(store.get(Family.META, Keys.FORMAT)).getInt();
         redundancy = StoredRedundancy.read(store);
+        hasPeakTime = GroupTime.peakMs(store) != 0;
         volumes = Volumes.load(store);
         sessions = Sessions.load(store);
         leases = Leases.load(store, volumes);
@@ -230,6 +227,11 @@ public final class GroupStore implements AutoCloseable {
     /** Returns the store format after the log entry applied last. */
     public int format() {
         return format;
+    }
+
+    /** Whether the group's time was set back, and that correction is not final yet. */
+    public boolean hasPeakTime() {
+        return hasPeakTime;
     }
 
     /** Returns how the group keeps bytes; the default instance until it has stored that. */
@@ -275,6 +277,9 @@ public final class GroupStore implements AutoCloseable {
             format = context.format();
             if (context.hasNewRedundancy) {
                 redundancy = StoredRedundancy.read(store);
+            }
+            if (context.hasNewPeakTime) {
+                hasPeakTime = GroupTime.peakMs(store) != 0;
             }
             return new ApplyOutcome(
                     results,
@@ -329,7 +334,7 @@ public final class GroupStore implements AutoCloseable {
     public void checkNotRestoring(Command command) {
         String name = volumes.restoring.get(command.getVolumeId());
         // A repeated StartRestore must get the result of its first attempt.
-        if (name != null && LargeRestore.mustWait(command) && !command.hasStartRestore()) {
+        if (name != null && CommandTraits.of(command).waitsForRestore() && !command.hasStartRestore()) {
             throw LargeRestore.running(name);
         }
     }
@@ -352,7 +357,7 @@ public final class GroupStore implements AutoCloseable {
      */
     public void checkEncrypted(Command command) {
         String name = volumes.encrypting.get(command.getVolumeId());
-        if (name != null && format >= StoreLimits.RULES_FORMAT) {
+        if (name != null && format >= StoreFormat.RULES) {
             DefaultEncryption.check(name, command);
         }
     }
@@ -398,7 +403,7 @@ public final class GroupStore implements AutoCloseable {
         }
         // A redirect must not be replayed: the request may come back when this group serves the volume.
         if (!result.getFailure().hasAskGroupId() && !MountOperations.willBeRepeated(command, result)) {
-            Result kept = context.format() < StoreLimits.MIGRATION_FORMAT
+            Result kept = context.format() < StoreFormat.MIGRATION
                     ? result
                     : result.toBuilder().setVolumeId(command.getVolumeId()).build();
             sessions.remember(context.transaction, command.getRequest(), kept, context.version);

@@ -4,7 +4,7 @@ import com.google.common.primitives.Longs;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.store.record.Keys;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Barrier;
 import org.jspecify.annotations.NullMarked;
 
@@ -19,15 +19,17 @@ final class GroupTime {
     private GroupTime() {}
 
     static void correct(ApplyContext context, Barrier barrier) {
-        if (context.format() < StoreLimits.TIME_CORRECTION_FORMAT) {
+        if (context.format() < StoreFormat.TIME_CORRECTION) {
             return;
         }
         if (barrier.getCorrectedTimeMs() > 0 && barrier.getCorrectedTimeMs() < context.timeMs) {
             context.transaction.put(Family.META, Keys.PEAK_TIME, Longs.toByteArray(latestMs(context)));
             context.timeMs = barrier.getCorrectedTimeMs();
+            context.hasNewPeakTime = true;
         }
         if (barrier.getForgetPeakTime() && peakMs(context.transaction) != 0) {
             context.transaction.delete(Family.META, Keys.PEAK_TIME);
+            context.hasNewPeakTime = true;
             context.volumes.all().forEach(context.historyWindow::moveBack);
         }
     }

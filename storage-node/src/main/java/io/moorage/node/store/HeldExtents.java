@@ -9,6 +9,7 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.ExtentRecord;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentOwner;
@@ -29,7 +30,8 @@ final class HeldExtents {
     }
 
     void hold(HoldExtents hold) {
-        boolean referenced = hold.getReferencedInAnyFormat() || hold.getReferenced() && context.format() >= 4;
+        boolean referenced =
+                hold.getReferencedInAnyFormat() || hold.getReferenced() && context.format() >= StoreFormat.CLOSING;
         if (!referenced && hold.getExtentsCount() > 0) {
             context.checkOpen();
         }

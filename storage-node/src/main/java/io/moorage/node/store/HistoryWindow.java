@@ -6,6 +6,7 @@ import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.HistoryHorizon;
 import io.moorage.protocol.v1.Volume;
@@ -29,7 +30,9 @@ final class HistoryWindow {
 
     /** Opens or closes the window according to the volume's spec. A new window begins with the present state. */
     void applySpec(VolumeState volume) {
-        if (context.format() < 5 || volume.spec.getHistoryWindowMs() <= 0 || volume.isUnusableClone()) {
+        if (context.format() < StoreFormat.EARLIER_STATES
+                || volume.spec.getHistoryWindowMs() <= 0
+                || volume.isUnusableClone()) {
             close(volume);
         } else if (volume.horizon == null) {
             volume.horizon = now();

@@ -1,6 +1,7 @@
 package io.moorage.node.store;
 
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ContinueRestore;
 import io.moorage.protocol.v1.ErrorCode;
@@ -202,22 +203,12 @@ final class LargeRestore {
         return restore.getPhase() == Phase.PHASE_WRITING;
     }
 
-    /** Whether a command would change entries, or something that CHECKING relies on. Holders of leases keep them. */
-    static boolean mustWait(Command command) {
-        return switch (command.getOperationCase()) {
-            case GRANT_LEASE, KEEP_LEASE_ALIVE -> false;
-            case JOIN_EXTENTS, SET_REPLICATION, COMPACT_FILE -> true;
-            case MOUNT -> !command.getMount().getCall().hasRenewSession();
-            default -> ReplicationOperations.isWrite(command);
-        };
-    }
-
     /** @throws Refusal UNAVAILABLE if the command has to wait for a restore of its volume */
     void checkAllowed(Command command) {
         VolumeState volume = context.volumes.byId(command.getVolumeId());
         if (volume != null
                 && volume.isBeingRestored()
-                && (mustWait(command)
+                && (CommandTraits.of(command).waitsForRestore()
                         || command.hasUpdateVolume()
                                 && !changesOnlyLabels(
                                         volume.spec, command.getUpdateVolume().getSpec()))) {

@@ -12,6 +12,7 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.SharedLimit;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
@@ -156,7 +157,7 @@ final class Leases {
 
     /** @param holder empty, unless the lease is the session of a mount */
     LeaseResult grant(ApplyContext context, VolumeState volume, long ttlMs, ByteString holder, String user) {
-        boolean hasShares = context.format() >= StoreLimits.RULES_FORMAT;
+        boolean hasShares = context.format() >= StoreFormat.RULES;
         if (hasShares
                 ? !SharedLimit.admits(StoreLimits.MAX_LEASES, leases.size(), users.count(user))
                 : leases.size() >= StoreLimits.MAX_LEASES) {

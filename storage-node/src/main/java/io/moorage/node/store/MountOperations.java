@@ -3,7 +3,7 @@ package io.moorage.node.store;
 import io.moorage.node.store.MountedFiles.Found;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CopyCall;
 import io.moorage.protocol.v1.Lease;
@@ -58,7 +58,7 @@ final class MountOperations {
         long changesBefore = context.transaction.changes();
         try {
             MountResponse.Builder response = new Call(volume, command).run();
-            if (context.format() >= StoreLimits.RULES_FORMAT) {
+            if (context.format() >= StoreFormat.RULES) {
                 response.addAllChangedKeys(context.mountedKeys);
             }
             return response.build();

@@ -2,7 +2,7 @@ package io.moorage.node.store;
 
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ErrorCode;
@@ -23,7 +23,7 @@ final class ObjectLocks {
     /** Returns the lock that a volume's default retention gives a version now; the default instance if there is none. */
     static ObjectLock defaultLock(io.moorage.protocol.v1.VolumeSpec spec, ApplyContext context) {
         RetentionRule rule = spec.getDefaultRetention();
-        if (context.format() < StoreLimits.RULES_FORMAT
+        if (context.format() < StoreFormat.RULES
                 || rule.getDays() <= 0
                 || spec.getVersioning() != VersioningState.VERSIONING_STATE_ENABLED) {
             return ObjectLock.getDefaultInstance();

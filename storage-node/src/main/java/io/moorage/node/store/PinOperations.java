@@ -8,6 +8,7 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.SnapshotNames;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.Entry;
@@ -118,7 +119,7 @@ final class PinOperations {
                     ErrorCode.ERROR_CODE_ALREADY_EXISTS,
                     "pin '" + name + "' exists already in volume '" + volume.spec.getName() + "'");
         }
-        if (context.format() >= 5 && isLimited(kind, name)) {
+        if (context.format() >= StoreFormat.EARLIER_STATES && isLimited(kind, name)) {
             checkSnapshotCount(volume);
         }
     }
@@ -136,7 +137,7 @@ final class PinOperations {
         // The additions since an earlier state are complete only if they have been tracked all along.
         boolean tracksAdditions = create.getAsOfVersion() != 0
                 ? volume.retained(context.leaseMs).tracksAdditionsOfAny(version, version + 1)
-                : context.format() >= 5 && create.getKind() != PinKind.PIN_KIND_READER;
+                : context.format() >= StoreFormat.EARLIER_STATES && create.getKind() != PinKind.PIN_KIND_READER;
         Pin.Builder pin = Pin.newBuilder()
                 .setName(create.getName())
                 .setKind(create.getKind())
@@ -193,7 +194,7 @@ final class PinOperations {
 
     /** Clones and restores would lose entries without their pins. */
     private void checkIsOfClient(VolumeState volume, Pin pin) {
-        if (context.format() >= 8
+        if (context.format() >= StoreFormat.USABLE_CLONES
                 && (pin.getKind() == PinKind.PIN_KIND_CLONE || pin.getKind() == PinKind.PIN_KIND_RESTORE)) {
             throw Refusal.invalid("pin '" + pin.getName() + "' of volume '" + volume.spec.getName()
                     + "' belongs to a clone or a restore, and ends by itself");
@@ -256,8 +257,8 @@ final class PinOperations {
             context.transaction.put(Family.META, Keys.SWEEP, stoppedAt);
         }
         boolean isPurging = new Tombstones(context, entries.references(), sweep.getLimit()).sweep();
-        boolean hasLoans =
-                context.format() >= 3 && entries.references().borrowed().giveBack(sweep.getLimit());
+        boolean hasLoans = context.format() >= StoreFormat.BUCKET_VOLUMES
+                && entries.references().borrowed().giveBack(sweep.getLimit());
         return SweepResult.newBuilder()
                 .setFreed(doomed.size())
                 .setMore(stoppedAt != null || isPurging || hasLoans)

@@ -12,6 +12,7 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentLists;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CompactFile;
 import io.moorage.protocol.v1.Content;
@@ -219,7 +220,7 @@ final class RangeWrites {
 
     /** Checks the condition of a write, and turns its growth into a truncation. */
     private WriteCall resolve(WriteCall write, Entry file) {
-        if (context.format() < StoreLimits.REPLACEMENT_FORMAT) {
+        if (context.format() < StoreFormat.REPLACEMENT) {
             return write;
         }
         if (write.getRequiredVersion() != 0 && write.getRequiredVersion() != HardLinks.fileVersion(file)) {
@@ -375,7 +376,7 @@ final class RangeWrites {
                 context.checkUploadAge(content.getStored().getOpenedAtMs());
                 entries.references().chunks().check(volume, content.getStored().getExtentsList());
             }
-            boolean fits = context.format() >= StoreLimits.RULES_FORMAT
+            boolean fits = context.format() >= StoreFormat.RULES
                     ? DefaultEncryption.fits(old, content)
                     : keyName.equals(EntryEncryption.keyName(old.getAttributesList()));
             if ((content.hasStored() || content.hasInline()) && !fits) {

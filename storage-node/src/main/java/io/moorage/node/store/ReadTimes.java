@@ -5,6 +5,7 @@ import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.NoteReads;
@@ -51,7 +52,7 @@ final class ReadTimes {
 
     /** @param key of an {@link ExtentRecord} that is being deleted */
     static void forget(ApplyContext context, byte[] key) {
-        if (context.format() >= ColdPlaces.FORMAT && context.transaction.get(Family.DATA, key) != null) {
+        if (context.format() >= StoreFormat.COLD_STORES && context.transaction.get(Family.DATA, key) != null) {
             context.transaction.delete(Family.DATA, key);
         }
     }

@@ -1,6 +1,8 @@
 package io.moorage.node.store;
 
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.CommandTraits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.ErrorCode;
@@ -14,7 +16,6 @@ import io.moorage.protocol.v1.WriteLease;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 
 /**
  * Fences a former primary and a standby against writes. This is the store's part in the replication between two sites: it keeps a volume's
@@ -26,7 +27,8 @@ final class ReplicationOperations {
 
     /** @throws Refusal READ_ONLY if the command is a write and lacks the volume's fencing token, or comes after its write lease */
     static void checkFence(ApplyContext context, VolumeState volume, Command command) {
-        if (command.getFence() != volume.replication.getFence() && isWrite(command)) {
+        if (command.getFence() != volume.replication.getFence()
+                && CommandTraits.of(command).isWrite()) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_READ_ONLY,
                     "volume '" + volume.spec.getName() + "' "
@@ -36,9 +38,9 @@ final class ReplicationOperations {
         }
         if (command.getFence() == 0
                 && volume.replication.hasLease()
-                && context.format() >= 9
+                && context.format() >= StoreFormat.WRITE_LEASES
                 && hasEnded(context, volume.replication.getLease())
-                && isWrite(command)) {
+                && CommandTraits.of(command).isWrite()) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_READ_ONLY,
                     "volume '" + volume.spec.getName()
@@ -51,32 +53,6 @@ final class ReplicationOperations {
         return !lease.getWaived()
                 && Math.max(context.timeMs - lease.getStartTimeMs(), context.leaseMs - lease.getStartLeaseMs())
                         >= lease.getDurationMs();
-    }
-
-    /** Has no default case, so that a new command cannot bypass the fence unnoticed. */
-    static boolean isWrite(Command command) {
-        return switch (command.getOperationCase()) {
-            case PUT, APPEND, DELETE, DELETE_TREE, RENAME, COPY, COPY_AS_OF, RESTORE_STATE, MOVE_TREE, COMPOSE -> true;
-            case MAKE_DIRECTORY, REMOVE_DIRECTORY, SET_ATTRIBUTES, SET_LOCK, SET_VERSIONING, DELETE_VERSION -> true;
-            case GRANT_LEASE, KEEP_LEASE_ALIVE, REVOKE_LEASE, START_RESTORE -> true;
-            case TRANSACT ->
-                Stream.concat(
-                                command.getTransact().getSuccessList().stream(),
-                                command.getTransact().getOtherwiseList().stream())
-                        .anyMatch(operation -> !operation.hasGet() && !operation.hasRange());
-            case CREATE_VOLUME, UPDATE_VOLUME, DELETE_VOLUME, SET_REPLICATION, START_CLONE, CONTINUE_CLONE -> false;
-            case CREATE_PIN, RENEW_PIN, RELEASE_PIN, CLAIM_CHUNKS, SWEEP_HISTORY, EXPIRE_LEASES, NOTE_READS -> false;
-            case JOIN_EXTENTS, HOLD_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES, MOVE_EXTENTS, CONTINUE_RESTORE -> false;
-            case EMIGRATE, IMPORT_RECORDS, BUILD_TREE, COMPACT_FILE -> false;
-            // A session outlasts a time without writes, so that its mount loses neither locks nor open files.
-            case MOUNT ->
-                !command.getMount().getCall().hasRenewSession()
-                        && !command.getMount().getCall().hasCloseSession()
-                        && !(command.getMount().getCall().hasBatch()
-                                && command.getMount().getStepsCount() == 0);
-            case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, SET_CLOSED, SET_REDUNDANCY, OPERATION_NOT_SET ->
-                false;
-        };
     }
 
     /** Returns the version for a snapshot, backup or clone: the present one, or the base of a standby that is between two checkpoints. */
@@ -134,7 +110,7 @@ final class ReplicationOperations {
     private static void complete(ApplyContext context, VolumeState volume, SiteCheckpoint.Builder checkpoint) {
         if (checkpoint.getVersion() == 0) {
             checkpoint.setVersion(context.version).setEntries(volume.entries);
-            if (checkpoint.hasLease() && context.format() >= 9) {
+            if (checkpoint.hasLease() && context.format() >= StoreFormat.WRITE_LEASES) {
                 checkpoint.getLeaseBuilder().setStartTimeMs(context.timeMs).setStartLeaseMs(context.leaseMs);
             }
         }

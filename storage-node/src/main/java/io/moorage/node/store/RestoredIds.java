@@ -5,7 +5,7 @@ import io.moorage.node.store.StateComparison.DifferingKey;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.FileModes;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Entry;
 import java.util.List;
@@ -30,7 +30,7 @@ final class RestoredIds {
     }
 
     boolean appliesTo(VolumeState volume) {
-        return context.format() >= StoreLimits.REPLACEMENT_FORMAT && volume.tree != null && !volume.tree.getBuilding();
+        return context.format() >= StoreFormat.REPLACEMENT && volume.tree != null && !volume.tree.getBuilding();
     }
 
     /** Returns whether it has changed any entry; the keys may then have outdated present entries. */

@@ -76,11 +76,6 @@ public final class StoreView implements AutoCloseable {
         return position.version();
     }
 
-    /** Whether the group's time was set back, and that is not final yet. */
-    public boolean hasPeakTime() {
-        return GroupTime.peakMs(view) != 0;
-    }
-
     /** Returns all volumes, with unfinished clones and tombstones. */
     public List<Volume> volumes() {
         List<Volume> volumes = new ArrayList<>();

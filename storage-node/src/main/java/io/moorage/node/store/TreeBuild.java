@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.record.Keys;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.BuildTree;
 import io.moorage.protocol.v1.Entry;
@@ -34,7 +34,7 @@ final class TreeBuild {
 
     /** Begins the tree if the spec asks for one and the store format allows it. */
     void applySpec(VolumeState volume) {
-        if (volume.tree == null && volume.spec.getMountable() && context.format() >= StoreLimits.TREE_FORMAT) {
+        if (volume.tree == null && volume.spec.getMountable() && context.format() >= StoreFormat.TREES) {
             volume.tree = TreeState.newBuilder()
                     .setNextFileId(TreePaths.ROOT_ID + 1)
                     .setBuilding(volume.entries > 0 || volume.cloning != null || volume.isBeingRestored());

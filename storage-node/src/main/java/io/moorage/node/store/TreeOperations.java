@@ -5,6 +5,7 @@ import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Copy;
 import io.moorage.protocol.v1.CopyAsOf;
@@ -258,8 +259,7 @@ final class TreeOperations {
         }
         if (copy.getReplaceAttributes()) {
             entry.clearAttributes().addAllAttributes(copy.getAttributesList());
-        } else if (context.format() >= StoreLimits.RULES_FORMAT
-                && !copy.getFrom().equals(copy.getTo())) {
+        } else if (context.format() >= StoreFormat.RULES && !copy.getFrom().equals(copy.getTo())) {
             // As in S3, the copy of a public object is private.
             entry.clearAttributes()
                     .addAllAttributes(source.getAttributesList().stream()

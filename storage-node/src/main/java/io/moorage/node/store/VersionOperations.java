@@ -5,6 +5,7 @@ import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.DeleteVersion;
 import io.moorage.protocol.v1.Entry;
@@ -159,7 +160,7 @@ final class VersionOperations {
     }
 
     void setVersioning(VolumeState volume, SetVersioning set) {
-        if (context.format() >= 3) {
+        if (context.format() >= StoreFormat.BUCKET_VOLUMES) {
             throw Refusal.invalid("directories have no versioning of their own any more;"
                     + " set versioning in the spec of volume '" + volume.spec.getName() + "'");
         }

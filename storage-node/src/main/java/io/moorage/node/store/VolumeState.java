@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.CloneProgress;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
@@ -249,7 +250,7 @@ final class VolumeState {
                 || now.getLevel() != before.getLevel()
                 || now.getKeyGeneration() != before.getKeyGeneration()
                 || now.getDeduplicate() && !before.getDeduplicate();
-        if (format >= 7 && concernsExtents) {
+        if (format >= StoreFormat.FORMS && concernsExtents) {
             formRevision++;
             outdatedExtents = extents;
             dirty = true;
@@ -301,7 +302,9 @@ final class VolumeState {
         if (ofDirectory != null) {
             return ofDirectory;
         }
-        return format < 3 || Keys.isHidden(key) ? VersioningState.VERSIONING_STATE_UNVERSIONED : spec.getVersioning();
+        return format < StoreFormat.BUCKET_VOLUMES || Keys.isHidden(key)
+                ? VersioningState.VERSIONING_STATE_UNVERSIONED
+                : spec.getVersioning();
     }
 
     /** Whether the current entry becomes a noncurrent version when it is replaced or deleted. */

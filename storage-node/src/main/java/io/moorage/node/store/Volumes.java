@@ -9,6 +9,7 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.CloneProgress;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.ErrorCode;
@@ -277,9 +278,9 @@ final class Volumes {
                 .setVersion(context.version)
                 .build());
         volume.cloning = cloning;
-        volume.isUsableClone = cloning != null && context.format() >= 8;
+        volume.isUsableClone = cloning != null && context.format() >= StoreFormat.USABLE_CLONES;
         volume.dirty = true;
-        if (context.format() >= 3) {
+        if (context.format() >= StoreFormat.DATA_GROUPS) {
             volume.assignOwnerId();
         }
         context.historyWindow.applySpec(volume);
@@ -341,14 +342,14 @@ final class Volumes {
 
     /** Stores of format 2 ignore the versioning in specs. */
     private static void checkVersioning(ApplyContext context, VersioningState state) {
-        if (context.format() >= 3 && state == VersioningState.UNRECOGNIZED) {
+        if (context.format() >= StoreFormat.BUCKET_VOLUMES && state == VersioningState.UNRECOGNIZED) {
             throw Refusal.invalid(
                     "spec.versioning is not known to this version; set UNVERSIONED, ENABLED or SUSPENDED");
         }
     }
 
     private static void checkNoVersionsAreLost(ApplyContext context, VolumeState volume, VersioningState next) {
-        if (context.format() >= 3
+        if (context.format() >= StoreFormat.BUCKET_VOLUMES
                 && next == VersioningState.VERSIONING_STATE_UNVERSIONED
                 && volume.spec.getVersioning() != next
                 && volume.noncurrentVersions > 0) {
@@ -366,7 +367,7 @@ final class Volumes {
             VolumeState volume,
             DeleteVolume delete) {
         checkNotLocked(context, volume);
-        if (volume.lentExtents > 0 && context.format() < 6) {
+        if (volume.lentExtents > 0 && context.format() < StoreFormat.CLONES) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_LOCKED,
                     "volume '" + volume.spec.getName() + "' cannot be deleted: it still stores " + volume.lentExtents
@@ -408,7 +409,7 @@ final class Volumes {
         context.transaction.deleteRange(Family.META, Keys.feedValues(volume.id, 0), Keys.feedValues(volume.id + 1, 0));
         context.transaction.deleteRange(
                 Family.META, Keys.versioning(volume.id, ""), Keys.versioning(volume.id + 1, ""));
-        if (context.format() >= 7) {
+        if (context.format() >= StoreFormat.FORMS) {
             context.transaction.deleteRange(
                     Family.META, Keys.chunk(volume.id, ByteString.EMPTY), Keys.chunk(volume.id + 1, ByteString.EMPTY));
         }

@@ -3,6 +3,7 @@ package io.moorage.node.store;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.io.IOException;
@@ -23,7 +24,7 @@ class CloneBench {
     void measure(boolean inline, int entries, @TempDir Path directory) throws IOException {
         try (RocksResources resources = new RocksResources(64 << 20, 64 << 20);
                 KeyValueStore records = RocksKeyValueStore.open(directory, resources)) {
-            SingleVolume volume = new SingleVolume(records, GroupStore.NEWEST_FORMAT);
+            SingleVolume volume = new SingleVolume(records, StoreFormat.NEWEST);
             Random ids = new Random(1);
             for (int first = 0; first < entries; first += 1000) {
                 CommandBatch.Builder batch = CommandBatch.newBuilder();

@@ -8,6 +8,7 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Content;
@@ -77,8 +78,8 @@ final class CloneSimulation {
 
     /** Begins with a volume that was written in store format 5. @param format from 7 on, extents have forms */
     CloneSimulation(long seed, int format) {
-        hasForms = format >= 7;
-        isInstant = format >= 8;
+        hasForms = format >= StoreFormat.FORMS;
+        isInstant = format >= StoreFormat.USABLE_CLONES;
         random = new Random(seed);
         commands = new FileCommands(seed);
         commands.raiseToFormat5();
@@ -232,7 +233,7 @@ final class CloneSimulation {
                 .setLength(length)
                 .setStoredLength(length)
                 .setGroupId(random.nextBoolean() ? DATA_GROUP : ByteString.EMPTY);
-        if (store.format() >= 7) {
+        if (store.format() >= StoreFormat.FORMS) {
             byte[] hash = Hashing.murmur3_128()
                     .hashBytes(content.getInline().toByteArray())
                     .asBytes();

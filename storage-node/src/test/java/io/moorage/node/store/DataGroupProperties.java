@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -60,7 +61,7 @@ class DataGroupProperties {
 
     /** A group and how far its log is. */
     private static final class Group {
-        private final GroupStore store = new GroupStore(StoreFormatTest.emptyStore(GroupStore.NEWEST_FORMAT));
+        private final GroupStore store = new GroupStore(StoreFormatTest.emptyStore(StoreFormat.NEWEST));
         /** Extents that its replicas have to store. */
         private final Set<ExtentRef> files = new HashSet<>();
 

@@ -18,6 +18,7 @@ import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.ClaimChunks;
 import io.moorage.protocol.v1.Command;
@@ -139,7 +140,7 @@ class DeletedVolumeRecordsTest {
                         .setSetVersioning(SetVersioning.newBuilder()
                                 .setDirectory("old/")
                                 .setState(VersioningState.VERSIONING_STATE_ENABLED)));
-        apply(0, Command.newBuilder().setRaiseFormat(RaiseFormat.newBuilder().setFormat(GroupStore.NEWEST_FORMAT)));
+        apply(0, Command.newBuilder().setRaiseFormat(RaiseFormat.newBuilder().setFormat(StoreFormat.NEWEST)));
         useEveryFeature(volume - 1, "before");
         useEveryFeature(volume + 1, "after");
         settle();

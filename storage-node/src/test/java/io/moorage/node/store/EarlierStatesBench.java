@@ -7,6 +7,7 @@ import com.google.common.collect.PeekingIterator;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.DifferencePage;
@@ -37,7 +38,7 @@ class EarlierStatesBench {
     void measure(@TempDir Path directory) throws IOException {
         try (RocksResources resources = new RocksResources(64 << 20, 64 << 20);
                 KeyValueStore records = RocksKeyValueStore.open(directory, resources)) {
-            SingleVolume volume = new SingleVolume(records, GroupStore.NEWEST_FORMAT);
+            SingleVolume volume = new SingleVolume(records, StoreFormat.NEWEST);
             volume.putAll(ENTRIES, EarlierStatesBench::key);
             measure(volume, records, "adjacent", 1);
             volume.apply(

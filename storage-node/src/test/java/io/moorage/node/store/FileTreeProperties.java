@@ -2,7 +2,7 @@ package io.moorage.node.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -30,7 +30,7 @@ class FileTreeProperties {
     @Property(tries = 40, seed = "1")
     void treesEqualTheirModelsAndLeaveNothingBehind(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
         boolean migrates = seed % 4 == 0;
-        TreeSimulation simulation = new TreeSimulation(seed, !migrates, 2 + (int) (seed % 3), GroupStore.NEWEST_FORMAT);
+        TreeSimulation simulation = new TreeSimulation(seed, !migrates, 2 + (int) (seed % 3), StoreFormat.NEWEST);
         for (int step = 0; step < 200; step++) {
             simulation.step();
         }
@@ -49,8 +49,8 @@ class FileTreeProperties {
     /** The model only steers the commands: the volume refuses some that it expects to succeed. */
     @Property(tries = 40, seed = "1")
     void versionsLocksAndUploadsKeepTheTreeWhole(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
-        VersionedCommands commands = new VersionedCommands(seed, StoreLimits.TREE_FORMAT);
-        VersionModel model = new VersionModel(StoreLimits.TREE_FORMAT);
+        VersionedCommands commands = new VersionedCommands(seed, StoreFormat.TREES);
+        VersionModel model = new VersionModel(StoreFormat.TREES);
         TreeStore group = new TreeStore(2);
         long volume = group.create(VolumeSpec.newBuilder().setName("v").setMountable(true));
         for (int round = 1; round <= 30; round++) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.protocol.FileModes;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.BuildTree;
 import io.moorage.protocol.v1.Command;
@@ -94,7 +94,7 @@ class FileTreeTest {
                 .hasSize(2)
                 .noneMatch(Entry::hasPosix);
 
-        old.raise(StoreLimits.TREE_FORMAT);
+        old.raise(StoreFormat.TREES);
         old.apply(Command.newBuilder().setBuildTree(BuildTree.newBuilder().setLimit(100)));
         assertThat(TreeStore.entries(old.store.view(), SingleVolume.ID, 0).values())
                 .hasSize(3)

@@ -16,6 +16,7 @@ import io.moorage.node.store.StoreView.EntryPage;
 import io.moorage.node.store.command.Versions;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.DataKey;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Barrier;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -95,7 +96,7 @@ class GroupStoreProperties {
 
     @Property(tries = 40, seed = "1")
     void volumesThatShareDataMigrateWithTheirOwnCopy(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
-        CloneSimulation simulation = new CloneSimulation(seed, GroupStore.NEWEST_FORMAT);
+        CloneSimulation simulation = new CloneSimulation(seed, StoreFormat.NEWEST);
         for (int round = 1; round <= 60; round++) {
             simulation.step();
             if (round % 20 == 0) {

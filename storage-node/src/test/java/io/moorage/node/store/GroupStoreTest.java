@@ -12,6 +12,7 @@ import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.StoreView.EntryPage;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -92,28 +93,28 @@ class GroupStoreTest {
 
     @Test
     void raisedFormatCountsFromTheNextCommandAndAfterARestart() {
-        assertThat(store.format()).isEqualTo(GroupStore.FIRST_FORMAT);
-        apply(raiseFormat(GroupStore.NEWEST_FORMAT));
-        assertThat(store.format()).isEqualTo(GroupStore.NEWEST_FORMAT);
-        apply(raiseFormat(GroupStore.FIRST_FORMAT));
-        assertThat(store.format()).isEqualTo(GroupStore.NEWEST_FORMAT);
+        assertThat(store.format()).isEqualTo(StoreFormat.FIRST);
+        apply(raiseFormat(StoreFormat.NEWEST));
+        assertThat(store.format()).isEqualTo(StoreFormat.NEWEST);
+        apply(raiseFormat(StoreFormat.FIRST));
+        assertThat(store.format()).isEqualTo(StoreFormat.NEWEST);
         memory.flush();
-        assertThat(new GroupStore(memory.crash()).format()).isEqualTo(GroupStore.NEWEST_FORMAT);
+        assertThat(new GroupStore(memory.crash()).format()).isEqualTo(StoreFormat.NEWEST);
     }
 
     @Test
     void replicaStopsBeforeAFormatThatItsBuildDoesNotSupport() {
         GroupStore.Position before = store.position();
-        assertThatThrownBy(() -> apply(raiseFormat(GroupStore.NEWEST_FORMAT + 1)))
+        assertThatThrownBy(() -> apply(raiseFormat(StoreFormat.NEWEST + 1)))
                 .isInstanceOf(GroupStore.IncompatibleFormatException.class)
                 .hasMessageContaining("the release that raised it");
         assertThat(store.position()).isEqualTo(before);
-        assertThat(store.format()).isEqualTo(GroupStore.FIRST_FORMAT);
+        assertThat(store.format()).isEqualTo(StoreFormat.FIRST);
     }
 
     @Test
     void closedGroupTakesNothingNewUntilItIsOpened() {
-        GroupStore data = new GroupStore(StoreFormatTest.emptyStore(GroupStore.NEWEST_FORMAT));
+        GroupStore data = new GroupStore(StoreFormatTest.emptyStore(StoreFormat.NEWEST));
         assertThat(data.apply(1, 0, batch(setClosed(true))).results().get(0).hasFailure())
                 .isFalse();
         assertThat(data.view().isClosed()).isTrue();

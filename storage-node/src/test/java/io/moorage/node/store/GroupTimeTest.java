@@ -5,7 +5,7 @@ import static io.moorage.node.store.SingleVolume.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.node.kv.MemoryKeyValueStore;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Entry;
@@ -29,7 +29,7 @@ class GroupTimeTest {
     private static final long START = 1000 * DAY;
     private static final int WINDOW_MS = 500;
 
-    private final SingleVolume volume = new SingleVolume(new MemoryKeyValueStore(), GroupStore.NEWEST_FORMAT);
+    private final SingleVolume volume = new SingleVolume(new MemoryKeyValueStore(), StoreFormat.NEWEST);
 
     private static Result applyAt(SingleVolume volume, long clockMs, int elapsedMs, Command.Builder command) {
         return volume.apply(CommandBatch.newBuilder()
@@ -89,16 +89,17 @@ class GroupTimeTest {
         putAt(START + 3 * DAY);
         correctTo(START);
         assertThat(putAt(START).getLock().getRetainUntilMs()).isEqualTo(START + 13 * DAY);
+        assertThat(volume.store.hasPeakTime()).isTrue();
         applyAt(START + 4 * DAY, "barrier { forget_peak_time: true }");
         try (StoreView view = volume.store.view()) {
-            assertThat(view.hasPeakTime()).isFalse();
+            assertThat(volume.store.hasPeakTime()).isFalse();
             assertThat(view.history(ID).versionAt(START + 2 * DAY)).isEqualTo(early);
         }
     }
 
     @Test
     void anEarlierFormatKeepsItsTime() {
-        SingleVolume former = new SingleVolume(new MemoryKeyValueStore(), StoreLimits.TIME_CORRECTION_FORMAT - 1);
+        SingleVolume former = new SingleVolume(new MemoryKeyValueStore(), StoreFormat.TIME_CORRECTION - 1);
         applyAt(former, START, 1, parse("barrier { corrected_time_ms: 1 }"));
         assertThat(former.store.position().timeMs()).isEqualTo(START);
     }
@@ -111,7 +112,7 @@ class GroupTimeTest {
     /** Returns the hash of the state. */
     static long simulate(long seed) {
         Random random = new Random(seed);
-        SingleVolume volume = new SingleVolume(new MemoryKeyValueStore(), GroupStore.NEWEST_FORMAT);
+        SingleVolume volume = new SingleVolume(new MemoryKeyValueStore(), StoreFormat.NEWEST);
         long nowMs = START;
         long aheadMs = random.nextInt(2) * DAY;
         applyAt(
@@ -144,7 +145,7 @@ class GroupTimeTest {
                             .isPresent();
                 }
                 HistoryHorizon horizon = view.volume(ID).orElseThrow().getHistoryHorizon();
-                long latestMs = view.hasPeakTime()
+                long latestMs = volume.store.hasPeakTime()
                         ? Long.MAX_VALUE
                         : volume.store.position().timeMs();
                 List<Long> versions = LongStream.of(horizon.getTimeMs(), nowMs - 100, nowMs, nowMs + DAY, latestMs)

@@ -13,6 +13,7 @@ import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.DataKey;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeFeed;
@@ -68,7 +69,7 @@ class KvStoreProperties {
     @Property(tries = 400, seed = "1")
     void resultsAndContentsEqualTheModels(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
         Random random = new Random(seed);
-        MemoryKeyValueStore memory = StoreFormatTest.emptyStore(GroupStore.NEWEST_FORMAT);
+        MemoryKeyValueStore memory = StoreFormatTest.emptyStore(StoreFormat.NEWEST);
         GroupStore store = new GroupStore(memory);
         KvModel model = new KvModel();
         long index = 0;

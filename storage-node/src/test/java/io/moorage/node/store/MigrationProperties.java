@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Content;
@@ -48,8 +49,8 @@ class MigrationProperties {
 
     /** Two replicas, of which the second restarts at random. */
     private static final class Group {
-        private final MemoryKeyValueStore records = StoreFormatTest.emptyStore(GroupStore.NEWEST_FORMAT);
-        private final MemoryKeyValueStore restarted = StoreFormatTest.emptyStore(GroupStore.NEWEST_FORMAT);
+        private final MemoryKeyValueStore records = StoreFormatTest.emptyStore(StoreFormat.NEWEST);
+        private final MemoryKeyValueStore restarted = StoreFormatTest.emptyStore(StoreFormat.NEWEST);
         private final GroupStore store = new GroupStore(records);
         private final Random random;
         private GroupStore twin = new GroupStore(restarted);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.CreateVolume;
@@ -24,7 +25,7 @@ class StoredRedundancyTest {
             .setCreateVolume(
                     CreateVolume.newBuilder().setSpec(VolumeSpec.newBuilder().setName("a")));
 
-    private final MemoryKeyValueStore records = StoreFormatTest.emptyStore(GroupStore.NEWEST_FORMAT);
+    private final MemoryKeyValueStore records = StoreFormatTest.emptyStore(StoreFormat.NEWEST);
     private final GroupStore store = new GroupStore(records);
 
     private static Redundancy striped(String... owners) {

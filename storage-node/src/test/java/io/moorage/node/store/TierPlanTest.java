@@ -7,6 +7,7 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Content;
@@ -49,7 +50,7 @@ class TierPlanTest {
     @BeforeEach
     void writeInTheFormerFormat() {
         put("old/a", 1, 100);
-        volume.raise(ColdPlaces.FORMAT);
+        volume.raise(StoreFormat.COLD_STORES);
     }
 
     @Test

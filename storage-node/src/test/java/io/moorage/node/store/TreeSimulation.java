@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.store.TreeModel.Node;
 import io.moorage.protocol.FileModes;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.BuildTree;
@@ -376,11 +376,11 @@ final class TreeSimulation {
     }
 
     private boolean renumbers() {
-        return group.store.format() >= StoreLimits.REPLACEMENT_FORMAT;
+        return group.store.format() >= StoreFormat.REPLACEMENT;
     }
 
     private boolean hasLinks() {
-        return group.store.format() >= StoreLimits.LINK_FORMAT;
+        return group.store.format() >= StoreFormat.LINKS;
     }
 
     private void replaced(String key) {

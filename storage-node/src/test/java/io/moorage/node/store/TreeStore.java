@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.protocol.Crc32c;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Content;
@@ -60,7 +61,7 @@ final class TreeStore {
     }
 
     TreeStore(int pageFanOut) {
-        this(pageFanOut, GroupStore.NEWEST_FORMAT);
+        this(pageFanOut, StoreFormat.NEWEST);
     }
 
     TreeStore(int pageFanOut, int format) {

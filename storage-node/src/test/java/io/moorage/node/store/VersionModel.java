@@ -1,6 +1,7 @@
 package io.moorage.node.store;
 
 import io.moorage.node.store.command.KeyRules;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Compose;
 import io.moorage.protocol.v1.Copy;
@@ -115,7 +116,7 @@ final class VersionModel {
                         : write(command.getMakeDirectory().getKey(), "", attributes, version);
             }
             case SET_VERSIONING ->
-                format < 3
+                format < StoreFormat.BUCKET_VOLUMES
                         ? setVersioning(
                                 command.getSetVersioning().getDirectory(),
                                 command.getSetVersioning().getState())
@@ -368,7 +369,9 @@ final class VersionModel {
     }
 
     private VersioningState state(String key) {
-        String scope = format < 3 ? key.substring(0, key.indexOf('/') + 1) : KeyRules.isHidden(key) ? "hidden" : "";
+        String scope = format < StoreFormat.BUCKET_VOLUMES
+                ? key.substring(0, key.indexOf('/') + 1)
+                : KeyRules.isHidden(key) ? "hidden" : "";
         return states.getOrDefault(scope, VersioningState.VERSIONING_STATE_UNVERSIONED);
     }
 

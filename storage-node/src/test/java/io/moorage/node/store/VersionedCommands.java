@@ -1,6 +1,7 @@
 package io.moorage.node.store;
 
 import com.google.protobuf.ByteString;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.ByteRange;
 import io.moorage.protocol.v1.Command;
@@ -72,7 +73,7 @@ final class VersionedCommands {
 
     private Command.Builder next(VersionModel model, long timeMs) {
         Command.Builder command = Command.newBuilder();
-        switch (random.nextInt(format < 3 ? 20 : 23)) {
+        switch (random.nextInt(format < StoreFormat.BUCKET_VOLUMES ? 20 : 23)) {
             case 0, 1, 2, 3, 4 -> {
                 Put.Builder put = Put.newBuilder().setKey(key()).setContent(content());
                 if (random.nextInt(3) == 0) {
@@ -90,7 +91,7 @@ final class VersionedCommands {
                         .setBypassGovernance(random.nextInt(4) == 0));
             }
             case 11, 12 -> {
-                if (format < 3 || random.nextInt(8) == 0) {
+                if (format < StoreFormat.BUCKET_VOLUMES || random.nextInt(8) == 0) {
                     command.setSetVersioning(SetVersioning.newBuilder()
                             .setDirectory(random.nextInt(4) == 0 ? "c/" : "b/")
                             .setState(VersioningState.forNumber(random.nextInt(3))));
@@ -226,7 +227,9 @@ final class VersionedCommands {
     }
 
     private String key() {
-        return format < 3 ? KEYS[random.nextInt(KEYS.length)] : KEYS_3[random.nextInt(KEYS_3.length)];
+        return format < StoreFormat.BUCKET_VOLUMES
+                ? KEYS[random.nextInt(KEYS.length)]
+                : KEYS_3[random.nextInt(KEYS_3.length)];
     }
 
     private String directory() {
@@ -234,7 +237,7 @@ final class VersionedCommands {
     }
 
     private String any() {
-        return format < 3 || random.nextInt(4) > 0 ? key() : directory();
+        return format < StoreFormat.BUCKET_VOLUMES || random.nextInt(4) > 0 ? key() : directory();
     }
 
     static UpdateVolume versioning(VersioningState state) {
@@ -270,7 +273,7 @@ final class VersionedCommands {
             commands.add(Command.newBuilder()
                     .setSweepHistory(SweepHistory.newBuilder().setLimit(10_000)));
         }
-        if (format < 3) {
+        if (format < StoreFormat.BUCKET_VOLUMES) {
             for (String directory : List.of("b/", "c/")) {
                 commands.add(Command.newBuilder()
                         .setSetVersioning(SetVersioning.newBuilder().setDirectory(directory)));

@@ -8,6 +8,7 @@ import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.StoreView.EntryPage;
 import io.moorage.node.store.command.KeyRules;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Entry;
@@ -40,7 +41,7 @@ class VersioningProperties {
     @Property(tries = 400, seed = "1")
     void resultsAndContentsEqualTheModels(
             @ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed,
-            @ForAll @IntRange(min = 2, max = GroupStore.NEWEST_FORMAT) int format) {
+            @ForAll @IntRange(min = 2, max = StoreFormat.NEWEST) int format) {
         GroupStore store = new GroupStore(StoreFormatTest.emptyStore(format));
         store.apply(1, 0, VersionedCommands.createVolume());
         VersionModel model = new VersionModel(format);
@@ -70,7 +71,7 @@ class VersioningProperties {
     @Property(tries = 60, seed = "1")
     void replicasHoldTheSameBytesAfterCrashes(
             @ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed,
-            @ForAll @IntRange(min = 2, max = GroupStore.NEWEST_FORMAT) int format) {
+            @ForAll @IntRange(min = 2, max = StoreFormat.NEWEST) int format) {
         MemoryKeyValueStore straight = StoreFormatTest.emptyStore(format);
         MemoryKeyValueStore restarted = StoreFormatTest.emptyStore(format);
         GroupStore first = new GroupStore(straight);

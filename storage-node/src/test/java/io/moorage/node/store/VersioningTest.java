@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -50,7 +51,7 @@ import org.junit.jupiter.api.Test;
 class VersioningTest {
     private static final String PARTS = "\u0001uploads/b/1/";
 
-    private GroupStore store = new GroupStore(StoreFormatTest.emptyStore(GroupStore.NEWEST_FORMAT));
+    private GroupStore store = new GroupStore(StoreFormatTest.emptyStore(StoreFormat.NEWEST));
     private long index;
     private long volume;
     private long timeMs = 1000;

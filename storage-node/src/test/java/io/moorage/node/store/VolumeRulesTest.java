@@ -4,6 +4,7 @@ import static io.moorage.node.store.ExclusiveSession.parse;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.node.kv.MemoryKeyValueStore;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -97,7 +98,7 @@ class VolumeRulesTest {
                 command = parse("delete_tree { prefix: '%s' limit: 3 }", directory(random));
             }
             Result result = group.apply(volume, command);
-            if (format >= StoreLimits.RULES_FORMAT) {
+            if (format >= StoreFormat.RULES) {
                 List<Entry> after = versions(group, volume);
                 // A deletion leaves markers, also for the directories that go with their last entry.
                 boolean mayExceed = versioning != VersioningState.VERSIONING_STATE_UNVERSIONED
@@ -120,7 +121,7 @@ class VolumeRulesTest {
 
     @Test
     void everyRecordCountsForTheQuotaAndEveryVersionIsLocked() {
-        assertThat(LongStream.rangeClosed(1, 150).map(seed -> simulate(seed, GroupStore.NEWEST_FORMAT)))
+        assertThat(LongStream.rangeClosed(1, 150).map(seed -> simulate(seed, StoreFormat.NEWEST)))
                 .doesNotHaveDuplicates();
     }
 
@@ -180,7 +181,7 @@ class VolumeRulesTest {
 
     @Test
     void oneUserCannotTakeAllLeasesOfAGroup() {
-        SingleVolume group = new SingleVolume(new MemoryKeyValueStore(), GroupStore.NEWEST_FORMAT);
+        SingleVolume group = new SingleVolume(new MemoryKeyValueStore(), StoreFormat.NEWEST);
         String grant = "grant_lease { ttl_ms: 600000 user: '%s' }";
         CommandBatch.Builder batch = CommandBatch.newBuilder()
                 .addAllCommands(Collections.nCopies(4000, parse(grant, "greedy").build()));

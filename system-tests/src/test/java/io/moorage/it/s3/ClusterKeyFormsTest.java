@@ -28,6 +28,7 @@ import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.Pace;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.FormPolicy;
@@ -87,7 +88,7 @@ class ClusterKeyFormsTest {
 
     @BeforeEach
     void awaitFormat() {
-        await().atMost(PATIENCE).until(() -> volume.versions().storeFormat() >= EntryEncryption.FORMAT);
+        await().atMost(PATIENCE).until(() -> volume.versions().storeFormat() >= StoreFormat.CLUSTER_KEYS);
     }
 
     @AfterEach

@@ -8,8 +8,8 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.rpc.ClusterAdmin;
-import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Member;
@@ -37,7 +37,7 @@ class AllowedFormatTest {
         try (InProcessCluster cluster = InProcessCluster.withoutGroups(directory, "node-", 1)) {
             GroupId group = TestControlPlane.createGroup(cluster.client(), GroupId.random());
             createVolume(cluster, group);
-            assertThat(format(cluster, group)).isEqualTo(GroupStore.NEWEST_FORMAT);
+            assertThat(format(cluster, group)).isEqualTo(StoreFormat.NEWEST);
             assertThatThrownBy(() -> allow(cluster, HELD)).hasMessageContaining("upgrade.await-operator");
         }
     }
@@ -78,9 +78,9 @@ class AllowedFormatTest {
                                     "the operator allows store format 4 when all storage nodes support it"));
             assertThat(format(cluster, group)).isEqualTo(HELD);
 
-            allow(cluster, GroupStore.NEWEST_FORMAT);
+            allow(cluster, StoreFormat.NEWEST);
             cluster.client().submit(group, needsMore, CallOptions.DEFAULT.withDeadline(PATIENCE));
-            assertThat(format(cluster, group)).isEqualTo(GroupStore.NEWEST_FORMAT);
+            assertThat(format(cluster, group)).isEqualTo(StoreFormat.NEWEST);
         }
     }
 

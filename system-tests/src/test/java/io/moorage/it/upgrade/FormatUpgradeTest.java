@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.moorage.admin.placement.RelocationRules;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
-import io.moorage.node.store.GroupStore;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.VersioningState;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Opens the storage directories of the former store format with this build ({@link FormerRelease}). */
 class FormatUpgradeTest {
     private static final String MAX_FORMAT = "MOORAGE_STORAGE_MAX_FORMAT";
-    private static final int FORMER = GroupStore.FIRST_FORMAT;
+    private static final int FORMER = StoreFormat.FIRST;
 
     @TempDir
     Path directory;
@@ -36,7 +36,7 @@ class FormatUpgradeTest {
             cluster.check();
             cluster.restart(0, Map.of());
             cluster.check();
-            assertThat(formats(cluster)).containsExactly(GroupStore.NEWEST_FORMAT);
+            assertThat(formats(cluster)).containsExactly(StoreFormat.NEWEST);
             cluster.restoreSnapshot();
         }
     }
@@ -46,7 +46,7 @@ class FormatUpgradeTest {
         FormerRelease.unpack("3-nodes.zip", directory);
         try (FormerRelease cluster = new FormerRelease(directory, 3, Map.of(MAX_FORMAT, "" + FORMER))) {
             cluster.check();
-            Map<String, String> upgraded = Map.of(MAX_FORMAT, "" + GroupStore.NEWEST_FORMAT);
+            Map<String, String> upgraded = Map.of(MAX_FORMAT, "" + StoreFormat.NEWEST);
             cluster.restart(0, upgraded);
             cluster.restart(1, upgraded);
             cluster.check();
@@ -74,7 +74,7 @@ class FormatUpgradeTest {
                     .untilAsserted(() -> assertThat(formats(cluster)).containsExactly(3));
             enableVersioning(cluster);
             cluster.check();
-            cluster.restart(0, Map.of(MAX_FORMAT, "" + GroupStore.NEWEST_FORMAT));
+            cluster.restart(0, Map.of(MAX_FORMAT, "" + StoreFormat.NEWEST));
             awaitNewestFormat(cluster, 1);
             cluster.check();
         }
@@ -87,7 +87,7 @@ class FormatUpgradeTest {
             FormerClones clones = new FormerClones(cluster);
             clones.check();
             assertThat(formats(cluster)).containsExactly(9);
-            cluster.restart(0, Map.of(MAX_FORMAT, "" + GroupStore.NEWEST_FORMAT));
+            cluster.restart(0, Map.of(MAX_FORMAT, "" + StoreFormat.NEWEST));
             awaitNewestFormat(cluster, 1);
             clones.offloadSome();
 
@@ -125,7 +125,7 @@ class FormatUpgradeTest {
             FormerTree tree = new FormerTree(cluster);
             tree.checkAndRestore();
             assertThatThrownBy(tree::linkRestoreAndClone).hasMessageContaining("the group is being upgraded");
-            cluster.restart(0, Map.of(MAX_FORMAT, "" + GroupStore.NEWEST_FORMAT));
+            cluster.restart(0, Map.of(MAX_FORMAT, "" + StoreFormat.NEWEST));
             awaitNewestFormat(cluster, 1);
             tree.linkRestoreAndClone();
         }
@@ -141,7 +141,7 @@ class FormatUpgradeTest {
             tree.retainByDefault();
             assertThat(tree.locksNewVersions()).isFalse();
 
-            cluster.restart(0, Map.of(MAX_FORMAT, "" + GroupStore.NEWEST_FORMAT));
+            cluster.restart(0, Map.of(MAX_FORMAT, "" + StoreFormat.NEWEST));
             awaitNewestFormat(cluster, 1);
             assertThat(tree.locksNewVersions()).isTrue();
         }
@@ -155,8 +155,7 @@ class FormatUpgradeTest {
 
     private static void awaitNewestFormat(FormerRelease cluster, int nodes) {
         await().atMost(Duration.ofSeconds(30))
-                .untilAsserted(
-                        () -> assertThat(formats(cluster)).hasSize(nodes).containsOnly(GroupStore.NEWEST_FORMAT));
+                .untilAsserted(() -> assertThat(formats(cluster)).hasSize(nodes).containsOnly(StoreFormat.NEWEST));
     }
 
     private static List<Integer> formats(FormerRelease cluster) {

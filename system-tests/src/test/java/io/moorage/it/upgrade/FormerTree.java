@@ -8,7 +8,7 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeHistory;
 import io.moorage.client.VolumeStore;
-import io.moorage.node.store.GroupStore;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.PinKind;
@@ -56,7 +56,7 @@ final class FormerTree {
                     cluster.client(), cluster.createGroup(), "tree", Consistency.CONSISTENCY_STRONG);
             new FormerTree(cluster).write();
         }
-        FormerRelease.pack(directory, Path.of(args[0], resource(GroupStore.NEWEST_FORMAT)));
+        FormerRelease.pack(directory, Path.of(args[0], resource(StoreFormat.NEWEST)));
         System.exit(0);
     }
 

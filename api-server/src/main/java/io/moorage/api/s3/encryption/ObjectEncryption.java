@@ -8,7 +8,7 @@ import io.moorage.client.EntryReader;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.BucketTypes.DefaultEncryption;
 import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
-import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
 import java.io.InputStream;
@@ -166,7 +166,7 @@ public final class ObjectEncryption {
         }
         Kind kind = algorithm.or(() -> usual).orElseThrow().equals(KMS) ? Kind.KMS : Kind.CLUSTER;
         String name = keyName(keyId);
-        if (storeFormat.getAsInt() >= EntryEncryption.FORMAT) {
+        if (storeFormat.getAsInt() >= StoreFormat.CLUSTER_KEYS) {
             EncryptionInfo info = new EncryptionInfo(kind, name, new byte[0], List.of());
             return Optional.of(new Encryptor(info, null, responseHeaders(info, Optional.empty())));
         }

@@ -15,7 +15,7 @@ import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.protocol.EntryEncryption;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
@@ -147,7 +147,7 @@ public final class ObjectWrites {
         Precondition precondition = conditions.precondition(bucket, exchange.key());
         boolean isAskedFor = exchange.headers().has("x-amz-server-side-encryption")
                 || CustomerKey.ofObject(exchange.headers()).isPresent();
-        if (encryptor.isEmpty() || (!isAskedFor && bucket.storeFormat() >= StoreLimits.RULES_FORMAT)) {
+        if (encryptor.isEmpty() || (!isAskedFor && bucket.storeFormat() >= StoreFormat.RULES)) {
             return precondition;
         }
         EncryptionInfo wanted = encryptor.get().info();

@@ -13,7 +13,7 @@ import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.BucketTypes.DefaultEncryption;
 import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.protocol.AesGcm;
-import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Entry;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ObjectEncryptionTest {
     private static final String OWN = CustomerKey.OBJECT_PREFIX;
-    private static final IntSupplier SEALING_FORMAT = () -> EntryEncryption.FORMAT - 1;
+    private static final IntSupplier SEALING_FORMAT = () -> StoreFormat.CLUSTER_KEYS - 1;
     private static final byte[] KEY = new byte[32];
     private static final BucketDefault NONE = new BucketDefault(null, false);
     private static final BucketDefault AES256 =

@@ -8,7 +8,7 @@ import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
@@ -108,7 +108,7 @@ final class GroupCreation {
         }
         if (ErasureCode.of(desired.id()).isPresent()
                 && snapshot.ledGroups().stream()
-                        .anyMatch(group -> group.description().getStoreFormat() < StoreLimits.REDUNDANCY_FORMAT)) {
+                        .anyMatch(group -> group.description().getStoreFormat() < StoreFormat.REDUNDANCY)) {
             return Optional.of(
                     "erasure coding begins when all storage nodes run this release, without storage.max-format");
         }

@@ -4,9 +4,9 @@ import io.moorage.node.config.NodeConfig;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore;
-import io.moorage.node.store.command.CommandValidator;
-import io.moorage.node.store.command.MountValidator;
+import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CurrentTermResponse;
 import io.moorage.protocol.v1.ErrorCode;
@@ -96,9 +96,9 @@ public final class FormatUpgrade {
 
     /** Whether a command may be the first use of a new group, and must therefore follow {@link #raiseNow}. */
     public boolean mustRaiseBefore(UUID group, Command command) {
-        return groups.replica(group).store().format() == GroupStore.FIRST_FORMAT
-                && limit() > GroupStore.FIRST_FORMAT
-                && (command.hasCreateVolume() || CommandValidator.requiredFormat(command) > GroupStore.FIRST_FORMAT);
+        return groups.replica(group).store().format() == StoreFormat.FIRST
+                && limit() > StoreFormat.FIRST
+                && (command.hasCreateVolume() || CommandTraits.of(command).requiredFormat() > StoreFormat.FIRST);
     }
 
     /**
@@ -126,7 +126,7 @@ public final class FormatUpgrade {
         }
         // A member of a new group is silent until its replica is created. The operator has seen which format it
         // supports.
-        int ofSilentMember = awaitsOperator && present == GroupStore.FIRST_FORMAT ? limit : GroupStore.FIRST_FORMAT;
+        int ofSilentMember = awaitsOperator && present == StoreFormat.FIRST ? limit : StoreFormat.FIRST;
         return new LedGroup(groups, peers, group).askOthers().thenCompose(answers -> {
             int common = limit;
             for (Map.Entry<String, Optional<CurrentTermResponse>> member : answers.entrySet()) {
@@ -158,11 +158,11 @@ public final class FormatUpgrade {
      * @throws CallException UNAVAILABLE, or INVALID_ARGUMENT for the newer calls of mounts; GROUP_NOT_FOUND
      */
     public void check(UUID group, Command command) {
-        int required = CommandValidator.requiredFormat(command);
+        int required = CommandTraits.of(command).requiredFormat();
         if (required > groups.replica(group).store().format()
                 && groups.division(group).getInfo().isLeader()) {
             // A mount would wait without limit, although programs can do without these calls.
-            ErrorCode code = MountValidator.needsLinkFormat(command)
+            ErrorCode code = command.hasMount() && required == StoreFormat.LINKS
                     ? ErrorCode.ERROR_CODE_INVALID_ARGUMENT
                     : ErrorCode.ERROR_CODE_UNAVAILABLE;
             throw CallException.refused(code, "the group is being upgraded: " + obstacle(group, required));

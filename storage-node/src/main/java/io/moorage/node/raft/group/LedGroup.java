@@ -2,7 +2,6 @@ package io.moorage.node.raft.group;
 
 import com.google.common.base.Strings;
 import com.google.common.collect.Maps;
-import io.moorage.node.replica.Replica;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Barrier;
@@ -27,9 +26,7 @@ public record LedGroup(LocalGroups groups, PeerClient peers, UUID id) implements
 
     @Override
     public boolean hasPeakTime() {
-        try (Replica.Reading reading = groups.replica(id).readNow()) {
-            return reading.view().hasPeakTime();
-        }
+        return groups.replica(id).store().hasPeakTime();
     }
 
     @Override

@@ -1,13 +1,11 @@
 package io.moorage.node.store.command;
 
 import com.google.protobuf.ByteString;
-import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentForms;
-import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
-import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Compose;
 import io.moorage.protocol.v1.Content;
@@ -15,12 +13,10 @@ import io.moorage.protocol.v1.Copy;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
-import io.moorage.protocol.v1.ExtentList;
 import io.moorage.protocol.v1.GrantLease;
 import io.moorage.protocol.v1.HoldExtents;
 import io.moorage.protocol.v1.JoinExtents;
 import io.moorage.protocol.v1.MetadataItem;
-import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReleaseExtents;
@@ -46,7 +42,7 @@ public final class CommandValidator {
     /** @throws Refusal INVALID_ARGUMENT or TOO_LARGE */
     public static void check(Command command) {
         boolean hidden = command.getHidden();
-        MountValidator.fieldsOf(command).ifPresent(MountValidator::check);
+        CommandTraits.of(command).fields().ifPresent(MountValidator::check);
         switch (command.getOperationCase()) {
             case PUT -> {
                 KeyRules.file(command.getPut().getKey(), hidden);
@@ -175,131 +171,6 @@ public final class CommandValidator {
                 throw Refusal.invalid(
                         "the command names no operation that this version knows; are all nodes of one version?");
         }
-    }
-
-    /** Returns the store format that a command needs: in an older one it must not be proposed. */
-    public static int requiredFormat(Command command) {
-        ByteString source = command.getHoldExtents().getSource().getGroupId();
-        if (command.hasSetRedundancy()
-                || source.size() == 16 && ErasureCode.of(GroupId.of(source)).isPresent()) {
-            return StoreLimits.REDUNDANCY_FORMAT;
-        }
-        if (MountValidator.needsLinkFormat(command) || MountValidator.linkTagOf(command) != 0) {
-            return StoreLimits.LINK_FORMAT;
-        }
-        if (MountValidator.needsTreeFormat(command)) {
-            return StoreLimits.TREE_FORMAT;
-        }
-        if (command.getMoveExtents().getExtentsList().stream().anyMatch(MovedExtent::hasLenderId)) {
-            return StoreLimits.SEPARATION_FORMAT;
-        }
-        if (!keyNameOf(command).isEmpty()
-                || command.getAppend().getPrecondition().hasHasAttribute()) {
-            return EntryEncryption.FORMAT;
-        }
-        if (command.hasStartRestore() || command.hasContinueRestore()) {
-            return 8;
-        }
-        if (command.hasEmigrate()
-                || command.hasImportRecords()
-                || command.getHoldExtents().getOwner().getMigrations() > 0) {
-            return StoreLimits.MIGRATION_FORMAT;
-        }
-        if (command.hasNoteReads()
-                || command.hasMoveExtents()
-                        && command.getMoveExtents().getExtentsList().stream()
-                                .anyMatch(moved -> ColdPlaces.isCold(moved.getTo()))) {
-            return ColdPlaces.FORMAT;
-        }
-        if (usesForms(command)) {
-            return 7;
-        }
-        if (command.hasStartClone()
-                || command.hasContinueClone()
-                || command.hasSetReplication()
-                || command.getFence() != 0) {
-            return 6;
-        }
-        if (command.hasCopyAsOf()
-                || command.hasRestoreState()
-                || command.getCreatePin().getAsOfVersion() != 0) {
-            return 5;
-        }
-        if (command.hasJoinExtents() || command.hasSetClosed()) {
-            return 4;
-        }
-        boolean needsFormat3 = hasKeyWithLeadingSlash(command)
-                || switch (command.getOperationCase()) {
-                    case CREATE_VOLUME -> isNewKind(command.getCreateVolume().getSpec());
-                    case UPDATE_VOLUME -> isNewKind(command.getUpdateVolume().getSpec());
-                    case PUT -> isNewKind(command.getPut().getContent());
-                    case APPEND -> isNewKind(command.getAppend().getContent());
-                    case HOLD_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES, MOVE_EXTENTS, MOVE_TREE -> true;
-                    default -> false;
-                };
-        return needsFormat3 ? 3 : 2;
-    }
-
-    /** A volume may ask for compression and deduplication in any format, and gets them later. Encryption cannot wait. */
-    private static boolean usesForms(Command command) {
-        return switch (command.getOperationCase()) {
-            case CREATE_VOLUME -> command.getCreateVolume().getSpec().getForm().getKeyGeneration() != 0;
-            case UPDATE_VOLUME -> command.getUpdateVolume().getSpec().getForm().getKeyGeneration() != 0;
-            case START_CLONE -> command.getStartClone().getSpec().getForm().getKeyGeneration() != 0;
-            case PUT -> hasForms(command.getPut().getContent().getStored());
-            case APPEND -> hasForms(command.getAppend().getContent().getStored());
-            case JOIN_EXTENTS -> hasForms(command.getJoinExtents().getJoined());
-            case MOVE_EXTENTS ->
-                command.getMoveExtents().getExtentsList().stream().anyMatch(MovedExtent::hasForm);
-            case HOLD_EXTENTS ->
-                command.getHoldExtents().getExtentsList().stream()
-                        .anyMatch(extent -> extent.getStoredLength() > StoreLimits.MAX_EXTENT_BYTES);
-            case CLAIM_CHUNKS -> true;
-            default -> false;
-        };
-    }
-
-    private static boolean hasForms(ExtentList extents) {
-        return extents.getExtentsList().stream().anyMatch(Extent::hasForm);
-    }
-
-    private static boolean isNewKind(VolumeSpec spec) {
-        return spec.getVersioningValue() != 0 || spec.getName().indexOf('.') >= 0;
-    }
-
-    /** Whether extents are in other groups, or longer than former builds allow. */
-    private static boolean isNewKind(Content content) {
-        return content.getStored().getExtentsList().stream()
-                .anyMatch(extent ->
-                        !extent.getGroupId().isEmpty() || extent.getStoredLength() > StoreLimits.EXTENT_BYTES);
-    }
-
-    /** Whether a command names a key that begins with "/", as those of S3 may. */
-    private static boolean hasKeyWithLeadingSlash(Command command) {
-        return switch (command.getOperationCase()) {
-            case PUT -> isRooted(command.getPut().getKey());
-            case APPEND -> isRooted(command.getAppend().getKey());
-            case DELETE -> isRooted(command.getDelete().getKey());
-            case DELETE_TREE -> isRooted(command.getDeleteTree().getPrefix());
-            case RENAME ->
-                isRooted(command.getRename().getFrom())
-                        || isRooted(command.getRename().getTo());
-            case COPY ->
-                isRooted(command.getCopy().getFrom())
-                        || isRooted(command.getCopy().getTo());
-            case COMPOSE -> isRooted(command.getCompose().getKey());
-            case MAKE_DIRECTORY -> isRooted(command.getMakeDirectory().getKey());
-            case REMOVE_DIRECTORY -> isRooted(command.getRemoveDirectory().getKey());
-            case SET_ATTRIBUTES -> isRooted(command.getSetAttributes().getKey());
-            case SET_LOCK -> isRooted(command.getSetLock().getKey());
-            case DELETE_VERSION -> isRooted(command.getDeleteVersion().getKey());
-            case TRANSACT -> TransactionValidator.hasKey(command.getTransact(), CommandValidator::isRooted);
-            default -> false;
-        };
-    }
-
-    private static boolean isRooted(String key) {
-        return key.startsWith("/", KeyRules.isHidden(key) ? 1 : 0);
     }
 
     static void checkContentType(String value) {

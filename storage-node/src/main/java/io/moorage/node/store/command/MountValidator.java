@@ -12,7 +12,6 @@ import io.moorage.protocol.v1.Copy;
 import io.moorage.protocol.v1.CopyCall;
 import io.moorage.protocol.v1.DeferredChange;
 import io.moorage.protocol.v1.Extent;
-import io.moorage.protocol.v1.ExtentList;
 import io.moorage.protocol.v1.FileTimestamp;
 import io.moorage.protocol.v1.GrantLease;
 import io.moorage.protocol.v1.MountCommand;
@@ -23,7 +22,6 @@ import io.moorage.protocol.v1.RangeLock;
 import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /** Checks the arguments of the commands for mountable volumes. Names are checked when they are applied, because each has its errno. */
@@ -42,53 +40,9 @@ public final class MountValidator {
 
     private MountValidator() {}
 
-    /** Whether a command is a call of a mount that store format 13 has added. */
-    public static boolean needsLinkFormat(Command command) {
-        return switch (command.getMount().getCall().getCallCase()) {
-            case OPEN_EXCLUSIVE, BATCH, LINK, CREATE_UNNAMED, EXCHANGE, COPY -> true;
-            default -> command.getMount().getEvicts();
-        };
-    }
-
-    static boolean needsTreeFormat(Command command) {
-        return command.hasMount()
-                || command.hasBuildTree()
-                || command.hasCompactFile()
-                || fieldsOf(command).isPresent()
-                || hasHoles(command.getPut().getContent().getStored())
-                || hasHoles(command.getAppend().getContent().getStored())
-                || hasHoles(command.getJoinExtents().getJoined());
-    }
-
-    private static boolean hasHoles(ExtentList list) {
-        return list.getExtentsCount() > 0 && list.getExtentsList().stream().anyMatch(Extent::getHole);
-    }
-
     /** Returns the default instance unless the command is a copy. */
     public static Copy copyOf(Command command) {
         return command.hasCopyAsOf() ? command.getCopyAsOf().getCopy() : command.getCopy();
-    }
-
-    /** Returns the tag of hard links that a command gives its entry; 0 = none. */
-    public static long linkTagOf(Command command) {
-        return switch (command.getOperationCase()) {
-            case PUT -> command.getPut().getPrecondition().getLinkTag();
-            case COMPOSE -> command.getCompose().getPrecondition().getLinkTag();
-            default -> copyOf(command).getTarget().getLinkTag();
-        };
-    }
-
-    /** Returns the fields that a command gives its entry. */
-    public static Optional<PosixFields> fieldsOf(Command command) {
-        Copy copy = copyOf(command);
-        if (command.getPut().hasPosix()) {
-            return Optional.of(command.getPut().getPosix());
-        } else if (command.getMakeDirectory().hasPosix()) {
-            return Optional.of(command.getMakeDirectory().getPosix());
-        } else if (command.getCompose().hasPosix()) {
-            return Optional.of(command.getCompose().getPosix());
-        }
-        return copy.hasPosix() ? Optional.of(copy.getPosix()) : Optional.empty();
     }
 
     static void check(PosixFields fields) {

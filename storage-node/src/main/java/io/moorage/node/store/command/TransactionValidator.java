@@ -9,8 +9,6 @@ import io.moorage.protocol.v1.Transact;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /** Checks the arguments of a transaction over keys. */
 final class TransactionValidator {
@@ -26,25 +24,6 @@ final class TransactionValidator {
             throw tooLarge("the values of the transaction have " + bytes + " bytes, and at most "
                     + StoreLimits.MAX_TRANSACT_BYTES + " are allowed: split it, or keep large values as files");
         }
-    }
-
-    /** Whether a transaction names a key that meets the condition. */
-    static boolean hasKey(Transact transact, Predicate<String> condition) {
-        return transact.getCompareList().stream().map(Compare::getKey).anyMatch(condition)
-                || Stream.of(transact.getSuccessList(), transact.getOtherwiseList())
-                        .flatMap(List::stream)
-                        .map(TransactionValidator::key)
-                        .anyMatch(condition);
-    }
-
-    private static String key(KvOperation operation) {
-        return switch (operation.getOperationCase()) {
-            case PUT -> operation.getPut().getKey();
-            case GET -> operation.getGet().getKey();
-            case DELETE -> operation.getDelete().getKey();
-            case INCREMENT -> operation.getIncrement().getKey();
-            case RANGE, OPERATION_NOT_SET -> "";
-        };
     }
 
     /** Returns how many bytes of values the branch writes. */

@@ -3,6 +3,7 @@ package io.moorage.node.store.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.v1.ClaimChunks;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ContinueClone;
@@ -34,6 +35,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Replicas of a build that knows only format 2 refuse these commands, so that their state would differ. */
 class RequiredFormatTest {
+    private static int requiredFormat(Command command) {
+        return CommandTraits.of(command).requiredFormat();
+    }
+
     private static Command create(VolumeSpec.Builder spec) {
         return Command.newBuilder()
                 .setCreateVolume(CreateVolume.newBuilder().setSpec(spec))
@@ -59,7 +64,7 @@ class RequiredFormatTest {
     @ParameterizedTest
     @MethodSource("newer")
     void commandsThatOldReplicasRefuseNeedFormat3(Command command) {
-        assertThat(CommandValidator.requiredFormat(command)).isEqualTo(3);
+        assertThat(requiredFormat(command)).isEqualTo(3);
     }
 
     @Test
@@ -68,7 +73,7 @@ class RequiredFormatTest {
                         Command.newBuilder().setCopyAsOf(CopyAsOf.getDefaultInstance()),
                         Command.newBuilder().setCreatePin(CreatePin.newBuilder().setAsOfVersion(1)),
                         Command.newBuilder().setRestoreState(RestoreState.getDefaultInstance())))
-                .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 5);
+                .allMatch(command -> requiredFormat(command.build()) == 5);
     }
 
     @Test
@@ -76,7 +81,7 @@ class RequiredFormatTest {
         assertThat(Stream.of(
                         Command.newBuilder().setStartRestore(StartRestore.getDefaultInstance()),
                         Command.newBuilder().setContinueRestore(ContinueRestore.getDefaultInstance())))
-                .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 8);
+                .allMatch(command -> requiredFormat(command.build()) == 8);
     }
 
     @Test
@@ -87,7 +92,7 @@ class RequiredFormatTest {
                         Command.newBuilder()
                                 .setMoveExtents(MoveExtents.newBuilder()
                                         .addExtents(MovedExtent.newBuilder().setTo(cold)))))
-                .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 7);
+                .allMatch(command -> requiredFormat(command.build()) == 7);
     }
 
     @Test
@@ -97,7 +102,7 @@ class RequiredFormatTest {
                         Command.newBuilder().setContinueClone(ContinueClone.getDefaultInstance()),
                         Command.newBuilder().setSetReplication(SetReplication.getDefaultInstance()),
                         Command.newBuilder().setFence(1).setPut(Put.newBuilder().setKey("a"))))
-                .allMatch(command -> CommandValidator.requiredFormat(command.build()) == 6);
+                .allMatch(command -> requiredFormat(command.build()) == 6);
     }
 
     @Test
@@ -115,22 +120,21 @@ class RequiredFormatTest {
                         Command.newBuilder()
                                 .setClaimChunks(ClaimChunks.getDefaultInstance())
                                 .build()))
-                .allMatch(command -> CommandValidator.requiredFormat(command) == 7);
+                .allMatch(command -> requiredFormat(command) == 7);
     }
 
     @Test
     void copiesOfBorrowedExtentsNeedFormat10() {
         Command.Builder move = Command.newBuilder();
         move.getMoveExtentsBuilder().addExtentsBuilder().setLenderId(0);
-        assertThat(CommandValidator.requiredFormat(move.build())).isEqualTo(10);
+        assertThat(requiredFormat(move.build())).isEqualTo(10);
     }
 
     @Test
     void othersDoNot() {
-        assertThat(CommandValidator.requiredFormat(
-                        create(VolumeSpec.newBuilder().setName("a-b"))))
+        assertThat(requiredFormat(create(VolumeSpec.newBuilder().setName("a-b"))))
                 .isEqualTo(2);
-        assertThat(CommandValidator.requiredFormat(Command.newBuilder()
+        assertThat(requiredFormat(Command.newBuilder()
                         .setPut(Put.newBuilder().setKey("a//b"))
                         .build()))
                 .isEqualTo(2);

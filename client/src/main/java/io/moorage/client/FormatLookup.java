@@ -1,6 +1,7 @@
 package io.moorage.client;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
 import java.util.function.IntSupplier;
@@ -11,15 +12,14 @@ import org.jspecify.annotations.NullMarked;
  * does not may be outdated. A group is raised before it gets its first volume, but the group directory may reuse an answer from before that.
  */
 @NullMarked
-final class StoreFormats {
+final class FormatLookup {
 
     private static final int UNKNOWN = 0;
-    private static final int FIRST = 2;
 
     /** Longer than the time for which the group directory reuses an answer. */
     private static final Duration PAUSE = Duration.ofMillis(250);
 
-    private StoreFormats() {}
+    private FormatLookup() {}
 
     /**
      * Returns the cached format if it is the wanted one or higher; else the present one.
@@ -29,7 +29,7 @@ final class StoreFormats {
      */
     static int find(int wanted, int cached, IntSupplier query) {
         int format = cached >= wanted ? cached : query.getAsInt();
-        if (format <= FIRST) {
+        if (format <= StoreFormat.FIRST) {
             Uninterruptibles.sleepUninterruptibly(PAUSE);
             format = query.getAsInt();
         }

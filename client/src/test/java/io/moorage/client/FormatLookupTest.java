@@ -7,11 +7,11 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
 @NullMarked
-class StoreFormatsTest {
+class FormatLookupTest {
 
     /** Fails if the nodes are asked more often than there are answers. */
     private static int find(int cached, int... answers) {
-        return StoreFormats.find(8, cached, IntStream.of(answers).iterator()::nextInt);
+        return FormatLookup.find(8, cached, IntStream.of(answers).iterator()::nextInt);
     }
 
     @Test
