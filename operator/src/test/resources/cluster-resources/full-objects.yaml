@@ -560,7 +560,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    moorage.io/template-hash: b78d984c689207f82a01
+    moorage.io/template-hash: cb5040b469490329a6b7
   labels:
     app.kubernetes.io/component: storage-node
     app.kubernetes.io/instance: main
@@ -633,6 +633,11 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: "metadata.labels['example.org/rack']"
+        - name: MOORAGE_MACHINE
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: spec.nodeName
         - name: MOORAGE_NETWORK_HOST
           value: $(MOORAGE_NODE_NAME).main-nodes.files.svc
         - name: MOORAGE_UPGRADE_AWAIT_OPERATOR

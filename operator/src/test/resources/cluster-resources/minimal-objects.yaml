@@ -426,7 +426,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    moorage.io/template-hash: 0d6a6ebd0a3afcde6cce
+    moorage.io/template-hash: 2bdcaca73126d71d5933
   labels:
     app.kubernetes.io/component: storage-node
     app.kubernetes.io/instance: main
@@ -490,6 +490,11 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: "metadata.labels['topology.kubernetes.io/zone']"
+        - name: MOORAGE_MACHINE
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: spec.nodeName
         - name: MOORAGE_NETWORK_HOST
           value: $(MOORAGE_NODE_NAME).main-nodes.files.svc
         - name: MOORAGE_UPGRADE_AWAIT_OPERATOR

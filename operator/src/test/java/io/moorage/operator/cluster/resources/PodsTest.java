@@ -144,6 +144,7 @@ class PodsTest {
                 .containsExactly(
                         "MOORAGE_NODE_NAME",
                         "MOORAGE_NODE_ZONE",
+                        "MOORAGE_MACHINE",
                         "MOORAGE_NETWORK_HOST",
                         "MOORAGE_UPGRADE_AWAIT_OPERATOR",
                         "JAVA_TOOL_OPTIONS");
@@ -237,6 +238,7 @@ class PodsTest {
                 .containsExactly(
                         "MOORAGE_NODE_NAME",
                         "MOORAGE_NODE_ZONE",
+                        "MOORAGE_MACHINE",
                         "MOORAGE_NETWORK_HOST",
                         "MOORAGE_UPGRADE_AWAIT_OPERATOR",
                         "JAVA_TOOL_OPTIONS",
