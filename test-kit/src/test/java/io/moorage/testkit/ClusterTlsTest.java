@@ -116,7 +116,7 @@ class ClusterTlsTest {
         if (Set.of("ListDoubtful", "ResolveDoubtful").contains(method.getBareMethodName())) {
             return EnumSet.of(PeerRole.API, PeerRole.OPERATOR);
         }
-        if (method.equals(NodeServiceGrpc.getEraseReplicaMethod())) {
+        if (Set.of("EraseReplica", "AllowFormat").contains(method.getBareMethodName())) {
             return EnumSet.of(PeerRole.OPERATOR);
         }
         boolean isForAll =
