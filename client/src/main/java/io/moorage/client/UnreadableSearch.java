@@ -1,5 +1,6 @@
 package io.moorage.client;
 
+import org.jspecify.annotations.NullMarked;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.LinkedHashMultimap;
 import com.google.common.collect.SetMultimap;
@@ -39,6 +40,7 @@ import java.util.stream.Stream;
  * replica of the home group lists the entries with extents that it lacks or that are in other groups. The members of these groups are then
  * asked for each extent. Current files come first, then the other records. For one page; not thread-safe.
  */
+@NullMarked
 public final class UnreadableSearch {
     /** Begins the positions after the current files. No key of a user begins with it. */
     private static final String KEPT = "\u0001";
