@@ -560,7 +560,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    moorage.io/template-hash: 4fcbfb2dafb976a3ba74
+    moorage.io/template-hash: cb5040b469490329a6b7
   labels:
     app.kubernetes.io/component: storage-node
     app.kubernetes.io/instance: main
@@ -640,6 +640,8 @@ spec:
               fieldPath: spec.nodeName
         - name: MOORAGE_NETWORK_HOST
           value: $(MOORAGE_NODE_NAME).main-nodes.files.svc
+        - name: MOORAGE_UPGRADE_AWAIT_OPERATOR
+          value: "true"
         - name: JAVA_TOOL_OPTIONS
           value: -XX:MaxRAMPercentage=40 -XX:MaxDirectMemorySize=858993440 -XX:+ExitOnOutOfMemoryError
             -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5

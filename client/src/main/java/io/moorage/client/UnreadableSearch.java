@@ -33,12 +33,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * Finds entries that cannot be read now, because the nodes that answer have no good copy, or too few shards, of one of their extents. One
  * replica of the home group lists the entries with extents that it lacks or that are in other groups. The members of these groups are then
  * asked for each extent. Current files come first, then the other records. For one page; not thread-safe.
  */
+@NullMarked
 public final class UnreadableSearch {
     /** Begins the positions after the current files. No key of a user begins with it. */
     private static final String KEPT = "\u0001";

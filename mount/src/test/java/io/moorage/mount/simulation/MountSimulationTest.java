@@ -2,8 +2,7 @@ package io.moorage.mount.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.moorage.node.store.GroupStore;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
@@ -46,19 +45,19 @@ class MountSimulationTest {
 
     @Property(seed = "1")
     void mountsKeepTheirPromises(@ForAll @LongRange(min = 1, max = 40) long seed) throws IOException {
-        run(seed, GroupStore.NEWEST_FORMAT, WORKLOADS.values());
+        run(seed, StoreFormat.NEWEST, WORKLOADS.values());
     }
 
     @Property(seed = "1")
     void anExclusiveMountKeepsItsPromises(@ForAll @LongRange(min = 1, max = 10) long seed) throws IOException {
-        run(seed, GroupStore.NEWEST_FORMAT, List.of(ExclusiveWorkload::new));
+        run(seed, StoreFormat.NEWEST, List.of(ExclusiveWorkload::new));
     }
 
     @Test
     void aSeedRepeatsItsRun() throws IOException {
         for (long seed = 1; seed <= 3; seed++) {
-            assertThat(run(seed, GroupStore.NEWEST_FORMAT, WORKLOADS.values()))
-                    .isEqualTo(run(seed, GroupStore.NEWEST_FORMAT, WORKLOADS.values()));
+            assertThat(run(seed, StoreFormat.NEWEST, WORKLOADS.values()))
+                    .isEqualTo(run(seed, StoreFormat.NEWEST, WORKLOADS.values()));
         }
     }
 
@@ -70,7 +69,7 @@ class MountSimulationTest {
         "Ranges,       the stored digest of former bytes"
     })
     void findsTheFaultsOfStoreFormat11(String workload, String finding) throws IOException {
-        search(StoreLimits.TREE_FORMAT, workload, finding);
+        search(StoreFormat.TREES, workload, finding);
     }
 
     /** Runs the daemon with one method that always gives the same answer. */
@@ -112,7 +111,7 @@ class MountSimulationTest {
         Method search = loader.loadClass(getClass().getName())
                 .getDeclaredMethod("search", int.class, String.class, String.class);
         search.setAccessible(true);
-        search.invoke(null, GroupStore.NEWEST_FORMAT, workload, finding);
+        search.invoke(null, StoreFormat.NEWEST, workload, finding);
     }
 
     private static void search(int format, String workload, String finding) throws IOException {

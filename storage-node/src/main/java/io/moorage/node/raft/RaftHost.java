@@ -33,7 +33,7 @@ import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.rpc.PeerClient.PreVote;
 import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.PreVoteRequest;
@@ -151,8 +151,7 @@ public final class RaftHost implements AutoCloseable {
         for (UUID group : locked) {
             encrypted.lock(group);
         }
-        this.formatUpgrade =
-                new FormatUpgrade(groups, resources.peers(), config.storage().maxFormat());
+        this.formatUpgrade = new FormatUpgrade(groups, resources.peers(), config.storage());
         this.peers = resources.peers();
         this.clock = resources.clock();
         this.timeCorrection = new TimeCorrection(clock, System::nanoTime);
@@ -288,9 +287,15 @@ public final class RaftHost implements AutoCloseable {
 
     /** See {@link TimeCorrection#run}. For a group that this node leads, and one thread at a time. */
     public void correctTime(UUID group) {
-        if (replica(group).store().format() >= StoreLimits.TIME_CORRECTION_FORMAT) {
+        if (replica(group).store().format() >= StoreFormat.TIME_CORRECTION) {
             timeCorrection.run(new LedGroup(groups, peers, group));
         }
+    }
+
+    /** See {@link FormatUpgrade#allow}. */
+    public void allowFormat(int format) {
+        formatUpgrade.allow(format);
+        onActivity.run();
     }
 
     public FormatUpgrade formatUpgrade() {

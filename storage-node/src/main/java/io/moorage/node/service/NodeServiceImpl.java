@@ -12,8 +12,11 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.stripe.ErasureCode;
+import io.moorage.protocol.v1.AllowFormatRequest;
+import io.moorage.protocol.v1.AllowFormatResponse;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreateGroupRequest;
 import io.moorage.protocol.v1.CreateGroupResponse;
@@ -127,6 +130,8 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
                         stopping
                                 ? NodeState.NODE_STATE_STOPPING
                                 : space.isFull() ? NodeState.NODE_STATE_FULL : NodeState.NODE_STATE_READY);
+        info.setSupportedFormat(raft.formatUpgrade().supportedFormat());
+        raft.formatUpgrade().allowedFormat().ifPresent(info::setAllowedFormat);
         scrubber.info().ifPresent(info::setScrub);
         info.setVerifiedMs(scrubber.verifiedMs());
         long aheadMs = raft.clock().millis() - callersClockMs;
@@ -218,6 +223,14 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
     }
 
     @Override
+    public void allowFormat(AllowFormatRequest request, StreamObserver<AllowFormatResponse> observer) {
+        GrpcCalls.answer(observer, () -> {
+            raft.allowFormat(request.getFormat());
+            return AllowFormatResponse.getDefaultInstance();
+        });
+    }
+
+    @Override
     public void transferLeadership(
             TransferLeadershipRequest request, StreamObserver<TransferLeadershipResponse> observer) {
         GrpcCalls.answer(executor, observer, () -> {
@@ -267,11 +280,11 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
     @Override
     public void setKeys(SetKeysRequest request, StreamObserver<SetKeysResponse> observer) {
         GrpcCalls.answer(executor, observer, () -> {
-            if (config.storage().maxFormat() < StoreLimits.ENCRYPTION_FORMAT) {
+            if (config.storage().maxFormat() < StoreFormat.ENCRYPTION) {
                 throw CallException.refused(
                         ErrorCode.ERROR_CODE_UNSAFE,
                         "storage.max-format is " + config.storage().maxFormat() + "; encryption needs "
-                                + StoreLimits.ENCRYPTION_FORMAT);
+                                + StoreFormat.ENCRYPTION);
             }
             raft.encrypted().setKeys(GrpcCalls.groupId(request.getGroupId()), request.getKeys());
             return SetKeysResponse.getDefaultInstance();

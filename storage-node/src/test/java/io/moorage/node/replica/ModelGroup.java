@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.moorage.admin.membership.MembershipStep;
 import io.moorage.client.cluster.Members;
 import io.moorage.node.replica.ModelReplica.State;
-import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -48,7 +48,7 @@ final class ModelGroup {
             node.replicas.get(this).state = State.MEMBER;
         }
         elect();
-        submit(Command.newBuilder().setRaiseFormat(RaiseFormat.newBuilder().setFormat(GroupStore.NEWEST_FORMAT)));
+        submit(Command.newBuilder().setRaiseFormat(RaiseFormat.newBuilder().setFormat(StoreFormat.NEWEST)));
     }
 
     /** Returns how many copies or different shards a read needs. */

@@ -8,6 +8,7 @@ import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.StoreView;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.stripe.MemberShards;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -75,7 +76,7 @@ final class ModelVolume {
 
     ModelVolume(ModelCluster cluster) {
         this.cluster = cluster;
-        apply(Command.newBuilder().setRaiseFormat(RaiseFormat.newBuilder().setFormat(GroupStore.NEWEST_FORMAT)));
+        apply(Command.newBuilder().setRaiseFormat(RaiseFormat.newBuilder().setFormat(StoreFormat.NEWEST)));
         volume = apply(Command.newBuilder()
                         .setCreateVolume(CreateVolume.newBuilder()
                                 .setSpec(VolumeSpec.newBuilder().setName("v"))))

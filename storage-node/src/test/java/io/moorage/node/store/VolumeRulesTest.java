@@ -4,6 +4,7 @@ import static io.moorage.node.store.ExclusiveSession.parse;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.node.kv.MemoryKeyValueStore;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -99,7 +100,7 @@ class VolumeRulesTest {
                 command = parse("delete_tree { prefix: '%s' limit: 3 }", directory(random));
             }
             Result result = group.apply(volume, command);
-            if (format >= StoreLimits.RULES_FORMAT) {
+            if (format >= StoreFormat.RULES) {
                 List<Entry> after = versions(group, volume);
                 // A deletion leaves markers, also for the directories that go with their last entry.
                 boolean mayExceed = versioning != VersioningState.VERSIONING_STATE_UNVERSIONED
@@ -122,7 +123,7 @@ class VolumeRulesTest {
 
     @Property(seed = "1")
     void everyRecordCountsForTheQuotaAndEveryVersionIsLocked(@ForAll @LongRange(min = 1, max = 150) long seed) {
-        simulate(seed, GroupStore.NEWEST_FORMAT);
+        simulate(seed, StoreFormat.NEWEST);
     }
 
     @Test
@@ -181,7 +182,7 @@ class VolumeRulesTest {
 
     @Test
     void oneUserCannotTakeAllLeasesOfAGroup() {
-        SingleVolume group = new SingleVolume(new MemoryKeyValueStore(), GroupStore.NEWEST_FORMAT);
+        SingleVolume group = new SingleVolume(new MemoryKeyValueStore(), StoreFormat.NEWEST);
         String grant = "grant_lease { ttl_ms: 600000 user: '%s' }";
         CommandBatch.Builder batch = CommandBatch.newBuilder()
                 .addAllCommands(Collections.nCopies(4000, parse(grant, "greedy").build()));

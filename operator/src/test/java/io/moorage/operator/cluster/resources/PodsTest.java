@@ -146,6 +146,7 @@ class PodsTest {
                         "MOORAGE_NODE_ZONE",
                         "MOORAGE_MACHINE",
                         "MOORAGE_NETWORK_HOST",
+                        "MOORAGE_UPGRADE_AWAIT_OPERATOR",
                         "JAVA_TOOL_OPTIONS");
     }
 
@@ -239,6 +240,7 @@ class PodsTest {
                         "MOORAGE_NODE_ZONE",
                         "MOORAGE_MACHINE",
                         "MOORAGE_NETWORK_HOST",
+                        "MOORAGE_UPGRADE_AWAIT_OPERATOR",
                         "JAVA_TOOL_OPTIONS",
                         "JDK_JAVA_OPTIONS");
     }
