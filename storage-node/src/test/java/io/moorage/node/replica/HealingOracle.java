@@ -8,6 +8,7 @@ import io.moorage.admin.membership.MembershipWaits;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.LossTolerance;
+import io.moorage.client.cluster.Members;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.protocol.v1.Volume;
 import java.util.ArrayList;
@@ -73,14 +74,19 @@ final class HealingOracle {
         return Integer.bitCount(holders.mapToInt(holder -> 1 << holder.slot).reduce(0, (all, one) -> all | one));
     }
 
-    /** Returns the extents in use that all disks together cannot give. */
+    /**
+     * Returns the extents in use that all disks together cannot give. A member's shard of a former slot counts only while the owner of that
+     * slot has left: nothing reads it, and the member cannot know whether the owner lacks it.
+     */
     private List<ExtentKey> lost(ModelGroup group) {
         return cluster.volume.usedIn(group).stream()
-                .filter(extent -> slots(holders(group, group.replicas(), extent, true).stream()) < group.needed())
+                .filter(extent -> slots(holders(group, group.replicas(), extent, true).stream()
+                                .filter(holder -> !isSuperseded(group, holder)))
+                        < group.needed())
                 .toList();
     }
 
-    /** Returns the extents in use that these replicas of a group with a leader cannot give. Nothing reads the shards of a former slot. */
+    /** Returns the extents in use that these replicas cannot give. Nothing reads the shards of a former slot. */
     List<ExtentKey> unreadable(ModelGroup group, List<ModelReplica> replicas) {
         return cluster.volume.usedIn(group).stream()
                 .filter(extent -> slots(holders(group, replicas, extent, false).stream()
@@ -89,9 +95,16 @@ final class HealingOracle {
                 .toList();
     }
 
+    private static boolean isSuperseded(ModelGroup group, Holder holder) {
+        return group.code.isPresent()
+                && group.isMember(holder.node)
+                && holder.slot != slotOf(group, holder.node)
+                && Members.ids(group.members())
+                        .contains(group.redundancy().getSlots(holder.slot).getOwner());
+    }
+
     private static int slotOf(ModelGroup group, ModelNode node) {
-        return Share.of(group.id.uuid(), node.id(), group.leader().orElseThrow().redundancy())
-                .slot();
+        return Share.of(group.id.uuid(), node.id(), group.redundancy()).slot();
     }
 
     /** Returns the fewest copies or different shards that the voters have of an extent in use. */

@@ -232,7 +232,7 @@ final class ModelCluster implements AutoCloseable {
                     .ifPresent(leader -> text.append(" led by ")
                             .append(leader.node.id())
                             .append(", slots ")
-                            .append(leader.redundancy().getSlotsList().stream()
+                            .append(group.redundancy().getSlotsList().stream()
                                     .map(slot -> slot.getOwner() + ">" + slot.getSuccessor())
                                     .toList()));
             group.replicas().forEach(replica -> text.append("\n  ").append(replica));

@@ -12,6 +12,7 @@ import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.RaiseFormat;
+import io.moorage.protocol.v1.Redundancy;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.SetRedundancy;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ final class ModelGroup {
     final List<CommandBatch> log = new ArrayList<>();
     private final ModelCluster cluster;
     private List<Member> members;
+    private Redundancy redundancy = Redundancy.getDefaultInstance();
     private Optional<ModelReplica> leader = Optional.empty();
 
     ModelGroup(ModelCluster cluster, GroupId id, List<ModelNode> nodes) {
@@ -62,6 +64,10 @@ final class ModelGroup {
 
     List<Member> members() {
         return members;
+    }
+
+    Redundancy redundancy() {
+        return redundancy;
     }
 
     boolean isMember(ModelNode node) {
@@ -123,6 +129,7 @@ final class ModelGroup {
                     .setSetRedundancy(SetRedundancy.newBuilder()
                             .setExpected(store.expected())
                             .setNext(store.next())));
+            redundancy = store.next();
         } else if (step instanceof MembershipStep.MoveLeader move) {
             leader = voters().stream()
                     .filter(replica -> replica.node.id().equals(move.toNodeId()))

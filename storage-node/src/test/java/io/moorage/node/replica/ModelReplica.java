@@ -7,7 +7,6 @@ import io.moorage.node.store.StoreView;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.ExtentOwner;
 import io.moorage.protocol.v1.Member;
-import io.moorage.protocol.v1.Redundancy;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Result;
@@ -81,10 +80,6 @@ final class ModelReplica {
 
     long usedBytes() {
         return shares.usedBytes();
-    }
-
-    Redundancy redundancy() {
-        return store.redundancy();
     }
 
     Share share() {

@@ -200,8 +200,7 @@ final class ModelVolume {
                 .setGroupId(from.id.toBytes())
                 .addAllAddresses(
                         from.code.isPresent()
-                                ? MemberShards.addresses(
-                                        from.leader().orElseThrow().redundancy(), from.members())
+                                ? MemberShards.addresses(from.redundancy(), from.members())
                                 : from.members().stream()
                                         .map(Member::getServiceAddress)
                                         .toList())

@@ -94,12 +94,7 @@ class StripedGroupTest {
         ModelNode away = nodes.get(1);
         away.kill();
         cluster.nowMs += ModelCluster.REPLACE_AFTER.toMillis();
-        while (group.leader()
-                .orElseThrow()
-                .redundancy()
-                .getSlots(1)
-                .getSuccessor()
-                .isEmpty()) {
+        while (group.redundancy().getSlots(1).getSuccessor().isEmpty()) {
             cluster.round(1);
         }
         nodes.subList(group.needed(), group.width).forEach(ModelNode::wipe);
