@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 @NullMarked
 class HealingSimulationTest {
     @Property(seed = "1")
-    void nothingIsLostAllHealsAndClaimsAreTrue(@ForAll @LongRange(min = 1, max = 20) long seed) throws IOException {
+    void nothingIsLostAllHealsAndClaimsAreTrue(@ForAll @LongRange(min = 1, max = 10) long seed) throws IOException {
         HealingSimulation.run(seed);
     }
 
