@@ -9,6 +9,7 @@ import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.cluster.Members;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -19,6 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** Plans and executes membership changes once a second, as the operator does, until it is closed. Thread-safe. */
 public final class Healer implements AutoCloseable {
@@ -30,6 +32,7 @@ public final class Healer implements AutoCloseable {
     private final Consumer<String> log;
     private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
     private volatile Set<String> draining = Set.of();
+    private volatile Set<String> givenUp = Set.of();
     private String lastLogged = "";
 
     /** Starts healing, without rebalancing. */
@@ -50,9 +53,23 @@ public final class Healer implements AutoCloseable {
         draining = nodeNames;
     }
 
+    /** Replaces the replicas of these nodes while they do not answer, without the usual wait. */
+    public void giveUp(Set<String> nodeNames) {
+        givenUp = nodeNames;
+    }
+
+    private ClusterSnapshot observe() {
+        ClusterSnapshot cluster = new ClusterSnapshot(client.admin().describe(NODE_TIMEOUT));
+        return new ClusterSnapshot(
+                cluster.nodes(),
+                cluster.memberIds().stream()
+                        .filter(id -> cluster.node(id).isEmpty() && givenUp.contains(Members.nameOf(id)))
+                        .collect(Collectors.toMap(id -> id, id -> UNREACHABLE_LIMIT.plusSeconds(1))));
+    }
+
     private void round() {
         try {
-            ClusterSnapshot cluster = new ClusterSnapshot(client.admin().describe(NODE_TIMEOUT));
+            ClusterSnapshot cluster = observe();
             resolveDoubts(cluster);
             int replicas = TestControlPlane.replicas(cluster.nodes());
             MembershipPolicy policy = new MembershipPolicy(

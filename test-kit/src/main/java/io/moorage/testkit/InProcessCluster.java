@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
 
 /**
  * Storage nodes in this JVM, with real Ratis groups, files and ports. A test can stop and restart a node, change its
@@ -60,7 +61,7 @@ public final class InProcessCluster implements AutoCloseable {
     /** @param authority issues certificates to nodes and client; null: no TLS */
     public InProcessCluster(Path directory, int nodes, Map<String, String> settings, TestCertificates authority)
             throws Exception {
-        this(directory, "node-", nodes, settings, authority);
+        this(directory, "node-", nodes, node -> settings, authority);
         groups.addAll(TestControlPlane.createGroups(client));
         TestControlPlane.createVolume(client, groups.get(0), VolumeRef.SYSTEM, Consistency.CONSISTENCY_STRONG);
     }
@@ -73,11 +74,21 @@ public final class InProcessCluster implements AutoCloseable {
     /** @param settings environment variables of all nodes */
     public static InProcessCluster withoutGroups(
             Path directory, String namePrefix, int nodes, Map<String, String> settings) throws Exception {
+        return withoutGroups(directory, namePrefix, nodes, node -> settings);
+    }
+
+    /** @param settings environment variables by node */
+    public static InProcessCluster withoutGroups(
+            Path directory, String namePrefix, int nodes, IntFunction<Map<String, String>> settings) throws Exception {
         return new InProcessCluster(directory, namePrefix, nodes, settings, null);
     }
 
     private InProcessCluster(
-            Path directory, String namePrefix, int nodes, Map<String, String> settings, TestCertificates authority)
+            Path directory,
+            String namePrefix,
+            int nodes,
+            IntFunction<Map<String, String>> settings,
+            TestCertificates authority)
             throws Exception {
         this.directory = directory;
         this.namePrefix = namePrefix;
@@ -96,7 +107,7 @@ public final class InProcessCluster implements AutoCloseable {
                 tlsDirectories.add(authority.issue(directory, PeerRole.NODE));
                 environment.put("MOORAGE_TLS_DIRECTORY", tlsDirectories.get(i).toString());
             }
-            environment.putAll(settings);
+            environment.putAll(settings.apply(i));
             environments.add(environment);
             addresses.add("127.0.0.1:" + servicePort);
             start(i);
