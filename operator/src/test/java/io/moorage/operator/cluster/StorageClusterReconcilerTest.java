@@ -69,8 +69,10 @@ import io.moorage.operator.volume.SnapshotReconciler;
 import io.moorage.operator.volume.VolumeCatalogs;
 import io.moorage.operator.volume.VolumeReconciler;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.DocumentedMetrics;
 import io.moorage.testkit.InProcessCluster;
@@ -89,6 +91,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -275,6 +278,42 @@ class StorageClusterReconcilerTest {
             reportsInvalidScrubScheduleAndRunsValidOne();
             createsAndRemovesDedicatedGroupWithVolume(nodes);
             createsEncryptedVolumeInItsOwnGroup(nodes);
+        }
+    }
+
+    @Test
+    void storeFormatWaitsForANodeWithoutReplicas() throws Exception {
+        String maxFormat = "MOORAGE_STORAGE_MAX_FORMAT";
+        int former = StoreFormat.NEWEST - 1;
+        try (InProcessCluster nodes = InProcessCluster.withoutGroups(
+                directory, "main-node-", 2, Map.of("MOORAGE_UPGRADE_AWAIT_OPERATOR", "true"))) {
+            nodes.stop(1);
+            nodes.configure(1, maxFormat, "" + former);
+            nodes.start(1);
+            pods(nodes.serviceAddresses(), true);
+            create(spec -> spec.nodes(2).groups(List.of(new GroupPool(1, 1))));
+            Supplier<List<Integer>> formats = () -> nodes.client().admin().describe(PATIENCE).get(0).replicas().stream()
+                    .filter(ReplicaInfo::getSystem)
+                    .map(ReplicaInfo::getStoreFormat)
+                    .toList();
+
+            await().atMost(PATIENCE).until(() -> !formats.get().isEmpty());
+            await().atMost(PATIENCE)
+                    .untilAsserted(
+                            () -> assertThat(condition(Moorage.PROGRESSING)).isEqualTo("False FormatWaits"));
+            assertThat(formats.get()).containsExactly(former);
+
+            nodes.stop(1);
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(status().conditions())
+                            .anyMatch(condition ->
+                                    condition.getMessage().endsWith("waits for main-node-1 (does not answer)")));
+            assertThat(formats.get()).containsExactly(former);
+
+            nodes.configure(1, maxFormat, "" + StoreFormat.NEWEST);
+            nodes.start(1);
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(formats.get()).containsExactly(StoreFormat.NEWEST));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.moorage.client;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
 import java.util.function.IntSupplier;
@@ -8,29 +9,27 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Finds a group's store format for a writer whose choice is permanent. Formats only rise, so a cached one that suffices is right. One that
- * does not may be outdated: every group begins with the first format, and its leader raises that a moment after the election.
+ * does not may be outdated. A group is raised before it gets its first volume, but the group directory may reuse an answer from before that.
  */
 @NullMarked
-final class StoreFormats {
+final class FormatLookup {
 
     private static final int UNKNOWN = 0;
-    private static final int FIRST = 2;
-    private static final int MAX_QUERIES = 10;
 
     /** Longer than the time for which the group directory reuses an answer. */
     private static final Duration PAUSE = Duration.ofMillis(250);
 
-    private StoreFormats() {}
+    private FormatLookup() {}
 
     /**
-     * Returns the cached format if it is the wanted one or higher; else the present one, for which it waits up to about 2 s in a new group.
+     * Returns the cached format if it is the wanted one or higher; else the present one.
      *
      * @param query asks the storage nodes; returns 0 if none describes the group
      * @throws MoorageException UNAVAILABLE if the format stays unknown
      */
     static int find(int wanted, int cached, IntSupplier query) {
         int format = cached >= wanted ? cached : query.getAsInt();
-        for (int queries = 1; format <= FIRST && format < wanted && queries < MAX_QUERIES; queries++) {
+        if (format <= StoreFormat.FIRST) {
             Uninterruptibles.sleepUninterruptibly(PAUSE);
             format = query.getAsInt();
         }
