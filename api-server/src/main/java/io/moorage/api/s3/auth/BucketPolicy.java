@@ -1,8 +1,6 @@
 package io.moorage.api.s3.auth;
 
-import io.moorage.api.s3.auth.PolicyReview.Finding;
 import io.moorage.api.s3.http.Owner;
-import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Target;
 import io.moorage.api.security.Principal;
@@ -10,8 +8,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.BiPredicate;
-import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -135,29 +131,8 @@ public final class BucketPolicy {
         return new PolicyParser(bucket).parse(json);
     }
 
-    /** Checks a new policy. @throws S3Exception MalformedPolicy if a statement or one of its principals can never match */
-    public void checkCanMatch() {
-        checkCanMatch(statement -> true);
-    }
-
-    void checkCanMatch(Predicate<Statement> isChecked) {
-        review(isChecked, user -> true).filter(Finding::isFatal).findFirst().ifPresent(finding -> {
-            throw new S3Exception(S3ErrorCode.MALFORMED_POLICY, "Policy cannot match in " + finding.message());
-        });
-    }
-
-    /** Describes the parts that match no request. @param isUser whether a user has a name or a canonical id */
-    public List<String> warnings(Predicate<String> isUser) {
-        return review(statement -> true, isUser).map(Finding::message).toList();
-    }
-
-    private Stream<Finding> review(Predicate<Statement> isChecked, Predicate<String> isUser) {
-        return IntStream.range(0, statements.size())
-                .boxed()
-                .filter(index -> isChecked.test(statements.get(index)))
-                .flatMap(index -> PolicyReview.of(statements.get(index), isUser).stream()
-                        .map(found ->
-                                new Finding("statement " + (index + 1) + ": " + found.message(), found.isFatal())));
+    List<Statement> statements() {
+        return statements;
     }
 
     public Decision decide(PolicyRequest request) {

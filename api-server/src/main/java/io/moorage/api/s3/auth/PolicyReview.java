@@ -3,6 +3,8 @@ package io.moorage.api.s3.auth;
 import io.moorage.api.s3.auth.BucketPolicy.Statement;
 import io.moorage.api.s3.auth.PolicyCondition.Operator;
 import io.moorage.api.s3.http.Owner;
+import io.moorage.api.s3.http.S3ErrorCode;
+import io.moorage.api.s3.http.S3Exception;
 import io.moorage.protocol.KeyPrefixes;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -19,10 +23,10 @@ import org.jspecify.annotations.NullMarked;
  * parsed denies everything.
  */
 @NullMarked
-final class PolicyReview {
+public final class PolicyReview {
 
     /** @param isFatal whether a new policy is refused for it; otherwise the rest of the statement works, or may work later */
-    record Finding(String message, boolean isFatal) {}
+    private record Finding(String message, boolean isFatal) {}
 
     /** The values that requests can have for a condition key. */
     private record Values(Pattern pattern, String description) {
@@ -92,8 +96,41 @@ final class PolicyReview {
         this.statement = statement;
     }
 
-    /** @param isUser whether a user has a name or a canonical id */
-    static List<Finding> of(Statement statement, Predicate<String> isUser) {
+    /** Checks a new policy. @throws S3Exception MalformedPolicy if a statement or one of its principals can never match */
+    public static void checkCanMatch(BucketPolicy policy) {
+        checkCanMatch(policy, statement -> true);
+    }
+
+    static void checkCanMatch(BucketPolicy policy, Predicate<Statement> isChecked) {
+        review(policy, isChecked, user -> true)
+                .filter(Finding::isFatal)
+                .findFirst()
+                .ifPresent(finding -> {
+                    throw new S3Exception(S3ErrorCode.MALFORMED_POLICY, "Policy cannot match in " + finding.message());
+                });
+    }
+
+    /**
+     * Describes the parts that match no request.
+     *
+     * @param isUser whether a user has a name or a canonical id
+     */
+    public static List<String> warnings(BucketPolicy policy, Predicate<String> isUser) {
+        return review(policy, statement -> true, isUser).map(Finding::message).toList();
+    }
+
+    private static Stream<Finding> review(
+            BucketPolicy policy, Predicate<Statement> isChecked, Predicate<String> isUser) {
+        List<Statement> statements = policy.statements();
+        return IntStream.range(0, statements.size())
+                .boxed()
+                .filter(index -> isChecked.test(statements.get(index)))
+                .flatMap(index -> of(statements.get(index), isUser).stream()
+                        .map(found ->
+                                new Finding("statement " + (index + 1) + ": " + found.message(), found.isFatal())));
+    }
+
+    private static List<Finding> of(Statement statement, Predicate<String> isUser) {
         PolicyReview review = new PolicyReview(statement);
         statement.principals().users().forEach(user -> review.checkPrincipal(user, isUser));
         if (!statement.resources().isNegated()) {

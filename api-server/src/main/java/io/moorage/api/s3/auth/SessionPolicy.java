@@ -41,7 +41,7 @@ public final class SessionPolicy implements Policies {
     public static String compact(String json) {
         // AWS accepts an Allow without effect in a session policy, and tools generate them. It only leaves fewer
         // rights.
-        PolicyParser.forSessions().parse(json).checkCanMatch(statement -> !statement.allows());
+        PolicyReview.checkCanMatch(PolicyParser.forSessions().parse(json), statement -> !statement.allows());
         String compact = PolicyParser.read(json).toString();
         int bytes = compact.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > MAX_BYTES) {

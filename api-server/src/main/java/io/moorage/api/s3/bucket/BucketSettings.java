@@ -3,6 +3,7 @@ package io.moorage.api.s3.bucket;
 import io.moorage.admin.lifecycle.LifecycleEvaluation;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.s3.auth.BucketPolicy;
+import io.moorage.api.s3.auth.PolicyReview;
 import io.moorage.api.s3.bucket.Bucket.Handler;
 import io.moorage.api.s3.encryption.ObjectEncryption;
 import io.moorage.api.s3.encryption.ObjectEncryption.BucketDefault;
@@ -328,7 +329,7 @@ public final class BucketSettings {
             throw new S3Exception(S3ErrorCode.MALFORMED_POLICY, e.getMessage());
         }
         BucketPolicy policy = BucketPolicy.parse(json, bucket.name());
-        policy.checkCanMatch();
+        PolicyReview.checkCanMatch(policy);
         if (policy.isPublic() && bucket.blocks(PublicAccessBlock::blockPublicPolicy)) {
             throw new S3Exception(
                     S3ErrorCode.ACCESS_DENIED,

@@ -1,6 +1,7 @@
 package io.moorage.api.s3.bucket;
 
 import io.moorage.api.s3.auth.BucketPolicy;
+import io.moorage.api.s3.auth.PolicyReview;
 import io.moorage.api.s3.http.Owner;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.crds.VolumeSpec;
@@ -35,9 +36,10 @@ final class IdleRules {
 
     private void checkPolicy(String volume, String json, List<String> users) {
         try {
-            BucketPolicy.parse(json, volume)
-                    .warnings(named -> users.contains(named)
-                            || users.stream().map(Owner::idOf).anyMatch(named::equals))
+            PolicyReview.warnings(
+                            BucketPolicy.parse(json, volume),
+                            named -> users.contains(named)
+                                    || users.stream().map(Owner::idOf).anyMatch(named::equals))
                     .forEach(warning -> warnings.add("policy, " + warning));
         } catch (S3Exception e) {
             warnings.add("the policy denies everything, because it is not valid: " + e.getMessage());

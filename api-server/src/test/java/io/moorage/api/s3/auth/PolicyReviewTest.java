@@ -39,11 +39,12 @@ class PolicyReviewTest {
                 "{'Statement': {'Effect': 'Deny', 'Principal': {'AWS': '%s'}, 'Action': %s, 'Resource': 'arn:aws:s3:::%s', 'Condition': {%s}}}"
                         .formatted(user, actions, resource, condition == null ? "" : condition);
         BucketPolicy policy = BucketPolicy.parse(json.replace('\'', '"'), "b");
-        assertThat(catchThrowable(policy::checkCanMatch) != null).isEqualTo(isRefused);
+        assertThat(catchThrowable(() -> PolicyReview.checkCanMatch(policy)) != null)
+                .isEqualTo(isRefused);
         if (warning == null) {
-            assertThat(policy.warnings("ann"::equals)).isEmpty();
+            assertThat(PolicyReview.warnings(policy, "ann"::equals)).isEmpty();
         } else {
-            assertThat(policy.warnings("ann"::equals))
+            assertThat(PolicyReview.warnings(policy, "ann"::equals))
                     .singleElement()
                     .asString()
                     .contains("statement 1", warning);
