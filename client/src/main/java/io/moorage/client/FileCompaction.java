@@ -69,7 +69,7 @@ public final class FileCompaction {
         ReadCall.Builder range = ReadCall.newBuilder()
                 .setFile(FileRef.newBuilder().setId(fileId))
                 .setOffset(run.offset())
-                .setLength(run.length());
+                .setLength(Math.toIntExact(run.length()));
         ReadTreeResponse fragments = read(ReadTreeRequest.newBuilder().setFragments(range));
         Entry entry = fragments.getEntry();
         if (entry.getSize() == 0 || entry.getExtentsCount() > StoreLimits.MAX_COMPACTED_EXTENTS) {

@@ -8,7 +8,6 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.transfer.ContentWriter.FilePart;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.EntryEncryption;
-import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
@@ -27,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Joins the extents of files that grow by small appends. Each append adds an extent, every later one writes the list of all of them
- * anew, and an entry has at most {@link StoreLimits#MAX_EXTENTS}.
+ * anew, and an entry has at most {@link StoreLimits#MAX_EXTENTS}. {@link FragmentPlan} chooses the extents.
  *
  * <p>A file is looked at each time it has grown by 8 MiB, or after about 32 appends if each one is an extent, in the background. What fails, or does not fit into the queue, is made up for
  * the next time. Thread-safe.
@@ -35,15 +34,6 @@ import org.slf4j.LoggerFactory;
 public final class ExtentJoiner implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ExtentJoiner.class);
     private static final long CHECK_BYTES = 8 << 20;
-
-    /**
-     * Extents shorter than this are joined with others next to them: first those of single appends, then the joined ones. So a byte
-     * is copied at most twice, and a file of 5 TiB has fewer than 65,536 extents.
-     */
-    private static final int[] SHORT_BYTES = {2 << 20, 64 << 20};
-
-    /** Fewer short extents next to each other are left alone. */
-    static final int MIN_RUN = 128;
 
     private static final int MAX_QUEUED = 100;
 
@@ -82,7 +72,7 @@ public final class ExtentJoiner implements AutoCloseable {
             Supplier<Optional<EntryReader>> open,
             Consumer<JoinExtents.Builder> commit) {
         if ((size - appended) / CHECK_BYTES != size / CHECK_BYTES
-                || areExtents && ThreadLocalRandom.current().nextInt(MIN_RUN / 4) == 0) {
+                || areExtents && ThreadLocalRandom.current().nextInt(FragmentPlan.MIN_APPENDED_RUN / 4) == 0) {
             executor.execute(() -> {
                 try {
                     while (joinNext(volume, open, commit)) {
@@ -143,22 +133,7 @@ public final class ExtentJoiner implements AutoCloseable {
 
     /** Returns the next extents to join. */
     static Optional<Run> nextRun(List<Extent> extents) {
-        for (int shortBytes : SHORT_BYTES) {
-            int first = 0;
-            for (int i = 0; i <= extents.size(); i++) {
-                boolean isShort = i < extents.size()
-                        && extents.get(i).getLength() < shortBytes
-                        && !extents.get(i).getHole()
-                        && !ExtentForms.isChunk(extents.get(i));
-                if (!isShort || i - first == StoreLimits.MAX_HELD_EXTENTS) {
-                    if (i - first >= MIN_RUN) {
-                        return Optional.of(new Run(first, i));
-                    }
-                    first = i + 1;
-                }
-            }
-        }
-        return Optional.empty();
+        return FragmentPlan.nextOfAppended(extents).map(run -> new Run(run.first(), run.end()));
     }
 
     private static long length(List<Extent> extents) {

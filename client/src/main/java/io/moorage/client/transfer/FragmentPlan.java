@@ -9,13 +9,13 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * Chooses the runs of a file's extents that are worth copying into one. A run <em>gains</em> the dead bytes that it frees and a price for
- * each extent that it removes, and costs its length. The price is 128 KiB, and doubles with every 4096 extents above 8192. So a file with
- * scattered writes is not copied again and again, and yet any run pays before the file reaches {@link StoreLimits#MAX_EXTENTS}: by then the
- * price exceeds the longest extent, and holes, chunks and cold extents are copied too.
+ * each extent that it removes, and costs its length. One search serves both commands that replace extents; their {@link Rules} differ.
  */
 @NullMarked
 public final class FragmentPlan {
@@ -39,75 +39,119 @@ public final class FragmentPlan {
     /** These bytes must come with the list of extents, because writes free them at once. */
     private static final int MAX_RUN_INLINE_BYTES = StoreLimits.MAX_CARRIED_BYTES * 3 / 4;
 
-    /** A range of a file. {@code mayChunk} says whether a deduplicated volume may cut the copy into chunks. */
-    public record Run(long offset, int length, long gainBytes, boolean mayChunk) {}
+    /** Fewer appended extents next to each other are left alone. */
+    static final int MIN_APPENDED_RUN = 128;
+
+    /**
+     * Prices of an appended extent: the first joins those of single appends, the second the joined ones. So a byte is copied about twice,
+     * and a file of 5 TiB has fewer than 65,536 extents.
+     */
+    private static final List<Integer> APPENDED_PRICES_BYTES = List.of(2 << 20, 64 << 20);
+
+    /**
+     * A range of a file.
+     *
+     * @param first index of its first extent
+     * @param end index after its last extent
+     * @param mayChunk whether a deduplicated volume may cut the copy into chunks
+     */
+    public record Run(int first, int end, long offset, long length, long gainBytes, boolean mayChunk) {}
+
+    /** The price of an extent, and the limits of a run. */
+    private record Rules(
+            long priceBytes,
+            int minExtents,
+            int maxExtents,
+            long maxBytes,
+            long maxInlineBytes,
+            Predicate<Extent> mayCopy) {}
 
     private final List<Extent> extents;
     private final long ownerId;
     private final boolean isCrowded;
-    private final long price;
-
+    private final Rules rules;
     /** Bytes that the file uses of each extent in extent files, by the high half of its id. */
     private final Map<Long, Long> liveBytes = new HashMap<>();
 
-    private FragmentPlan(List<Extent> extents, long ownerId) {
+    private FragmentPlan(List<Extent> extents, long ownerId, Rules rules) {
         this.extents = extents;
         this.ownerId = ownerId;
         this.isCrowded = extents.size() >= CROWDED_EXTENTS;
-        double doublings = Math.max(0, extents.size() - EXTENTS_AT_BASE_PRICE) / (double) EXTENTS_PER_DOUBLING;
-        this.price = extents.size() < MIN_EXTENTS ? 0 : (long) (BASE_PRICE_BYTES * Math.pow(2, doublings));
+        this.rules = rules;
         extents.stream()
                 .filter(extent -> !extent.getInline())
                 .forEach(extent -> liveBytes.merge(extent.getIdHigh(), (long) extent.getLength(), Long::sum));
     }
 
     /**
-     * Returns runs that do not overlap, the best first.
+     * Returns the runs of a mounted file, for CompactFile. They do not overlap, and the best is first.
+     *
+     * <p>The price is 128 KiB, and doubles with every 4096 extents above 8192. So a file with scattered writes is not copied again and
+     * again, and yet any run pays before the file reaches {@link StoreLimits#MAX_EXTENTS}: by then the price exceeds the longest extent,
+     * and holes, chunks and cold extents are copied too.
      *
      * @param extents of a whole file, with their places
      * @param ownerId of the file's volume
      */
     public static List<Run> of(List<Extent> extents, long ownerId) {
-        return new FragmentPlan(extents, ownerId)
-                .runs().stream()
-                        .sorted(Comparator.comparingLong(Run::gainBytes).reversed())
-                        .toList();
+        boolean isCrowded = extents.size() >= CROWDED_EXTENTS;
+        double doublings = Math.max(0, extents.size() - EXTENTS_AT_BASE_PRICE) / (double) EXTENTS_PER_DOUBLING;
+        Rules rules = new Rules(
+                extents.size() < MIN_EXTENTS ? 0 : (long) (BASE_PRICE_BYTES * Math.pow(2, doublings)),
+                1,
+                MAX_RUN_EXTENTS,
+                isCrowded ? StoreLimits.MAX_EXTENT_BYTES : MAX_RUN_BYTES,
+                MAX_RUN_INLINE_BYTES,
+                extent -> isCrowded || !ColdPlaces.isCold(extent));
+        return new FragmentPlan(extents, ownerId, rules).runs();
+    }
+
+    /** Returns the next run of a file that grows by appends, for JoinExtents. Its prices are higher, as each append rewrites the list. */
+    static Optional<Run> nextOfAppended(List<Extent> extents) {
+        return APPENDED_PRICES_BYTES.stream()
+                .map(price -> new Rules(
+                        price,
+                        MIN_APPENDED_RUN,
+                        StoreLimits.MAX_HELD_EXTENTS,
+                        Long.MAX_VALUE,
+                        Long.MAX_VALUE,
+                        extent -> extent.getLength() < price && !extent.getHole() && !ExtentForms.isChunk(extent)))
+                .flatMap(rules -> new FragmentPlan(extents, 0, rules).runs().stream())
+                .findFirst();
     }
 
     /** Kadane's search for the greatest sum, begun anew after each run. */
     private List<Run> runs() {
         List<Run> runs = new ArrayList<>();
-        int maxBytes = isCrowded ? StoreLimits.MAX_EXTENT_BYTES : MAX_RUN_BYTES;
         long offset = 0;
         for (int first = 0; first < extents.size(); ) {
             long sum = 0;
             long length = 0;
             long inlineBytes = 0;
-            Run best = new Run(offset, extents.get(first).getLength(), 0, !isCrowded);
-            int bestEnd = first + 1;
-            for (int i = first; i < extents.size() && i - first < MAX_RUN_EXTENTS; i++) {
+            Run best = new Run(first, first + 1, offset, extents.get(first).getLength(), 0, !isCrowded);
+            for (int i = first; i < extents.size() && i - first < rules.maxExtents; i++) {
                 Extent extent = extents.get(i);
                 sum += gain(extent);
                 length += extent.getLength();
                 inlineBytes += extent.getInline() ? extent.getLength() : 0;
                 if (sum <= 0
-                        || length > maxBytes
-                        || inlineBytes > MAX_RUN_INLINE_BYTES
-                        || (!isCrowded && ColdPlaces.isCold(extent))) {
+                        || length > rules.maxBytes
+                        || inlineBytes > rules.maxInlineBytes
+                        || !rules.mayCopy.test(extent)) {
                     break;
                 }
                 if (sum > best.gainBytes) {
-                    best = new Run(offset, (int) length, sum, !isCrowded);
-                    bestEnd = i + 1;
+                    best = new Run(first, i + 1, offset, length, sum, !isCrowded);
                 }
             }
             // The copy is an extent too.
-            if (best.gainBytes >= price + MIN_GAIN_BYTES) {
+            if (best.gainBytes >= rules.priceBytes + MIN_GAIN_BYTES && best.end - first >= rules.minExtents) {
                 runs.add(best);
             }
             offset += best.length;
-            first = bestEnd;
+            first = best.end;
         }
+        runs.sort(Comparator.comparingLong(Run::gainBytes).reversed());
         return runs;
     }
 
@@ -115,7 +159,7 @@ public final class FragmentPlan {
         boolean isWholeChunk =
                 ExtentForms.isChunk(extent) && !extent.getInline() && extent.getLength() == extent.getStoredLength();
         // The copy of whole chunks would be the same chunks.
-        long forCount = isWholeChunk && !isCrowded ? 0 : price;
+        long forCount = isWholeChunk && !isCrowded ? 0 : rules.priceBytes;
         return forCount + deadShare(extent) - extent.getLength();
     }
 

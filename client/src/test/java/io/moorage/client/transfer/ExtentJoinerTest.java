@@ -16,8 +16,8 @@ class ExtentJoinerTest {
 
     @Test
     void joinsManyShortExtentsNextToEachOther() {
-        assertThat(next(extents(ExtentJoiner.MIN_RUN - 1, 64 * KIB))).isNull();
-        assertThat(next(extents(ExtentJoiner.MIN_RUN, 64 * KIB))).isEqualTo(new Run(0, 128));
+        assertThat(next(extents(FragmentPlan.MIN_APPENDED_RUN - 1, 64 * KIB))).isNull();
+        assertThat(next(extents(FragmentPlan.MIN_APPENDED_RUN, 64 * KIB))).isEqualTo(new Run(0, 128));
         assertThat(next(extents(3, 4 * MIB), extents(200, 64 * KIB), extents(1, 4 * MIB)))
                 .isEqualTo(new Run(3, 203));
         assertThat(next(extents(100, 64 * KIB), extents(1, 64 * MIB), extents(100, 64 * KIB)))

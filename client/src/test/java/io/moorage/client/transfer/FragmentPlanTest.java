@@ -40,7 +40,7 @@ class FragmentPlanTest {
         add(1, 8 * MIB);
         assertThat(FragmentPlan.of(file, 1))
                 .extracting(Run::offset, Run::length)
-                .containsExactly(tuple(80L * MIB, 100 * 4096));
+                .containsExactly(tuple(80L * MIB, 100L * 4096));
     }
 
     @Test
@@ -51,7 +51,7 @@ class FragmentPlanTest {
         file.add(stored(MIB, 8 * MIB));
         assertThat(FragmentPlan.of(file, 1))
                 .extracting(Run::offset, Run::length)
-                .containsExactly(tuple(6L * MIB, MIB));
+                .containsExactly(tuple(6L * MIB, (long) MIB));
     }
 
     @ParameterizedTest
@@ -65,7 +65,7 @@ class FragmentPlanTest {
                             : Extent.newBuilder().setHole(true).setLength(gap).build());
         }
         assertThat(FragmentPlan.of(file, 1).get(0).length())
-                .isGreaterThan(2 * gap)
+                .isGreaterThan(2L * gap)
                 .isLessThanOrEqualTo(StoreLimits.MAX_EXTENT_BYTES);
     }
 }
