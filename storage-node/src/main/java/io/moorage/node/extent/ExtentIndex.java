@@ -1,13 +1,19 @@
 package io.moorage.node.extent;
 
+import com.google.common.primitives.Longs;
+import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.Options;
@@ -27,6 +33,10 @@ import org.rocksdb.WriteOptions;
 final class ExtentIndex implements AutoCloseable {
     private static final byte EXTENT = 'E';
     private static final byte SEALED = 'S';
+    private static final byte[] HIGHEST_FILE = {'N'};
+
+    /** The length of a file that an earlier release has sealed. */
+    static final long UNKNOWN_LENGTH = -1;
 
     private interface Operation<T> {
         T run() throws RocksDBException;
@@ -35,11 +45,16 @@ final class ExtentIndex implements AutoCloseable {
     private final Options options;
     private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
     private final RocksDB db;
+    private final boolean isNew;
+    private final Consumer<IOException> onDamage;
     private final ReentrantReadWriteLock use = new ReentrantReadWriteLock();
     /** Ends running scans early. */
     private volatile boolean closing;
 
-    ExtentIndex(Path directory, RocksResources resources) throws IOException {
+    /** @param onDamage is called when a file of the index turns out to be damaged or missing */
+    ExtentIndex(Path directory, RocksResources resources, Consumer<IOException> onDamage) throws IOException {
+        this.onDamage = onDamage;
+        isNew = !Files.exists(directory.resolve("CURRENT"));
         Files.createDirectories(directory);
         options = new Options()
                 .setCreateIfMissing(true)
@@ -53,8 +68,15 @@ final class ExtentIndex implements AutoCloseable {
         try {
             db = RocksDB.open(options, directory.toString());
         } catch (RocksDBException e) {
+            writeOptions.close();
+            options.close();
             throw failed("open", e);
         }
+    }
+
+    /** Whether there was no index before this one was opened. */
+    boolean isNew() {
+        return isNew;
     }
 
     /** Returns where an extent is, or null if this replica does not have it. */
@@ -71,12 +93,38 @@ final class ExtentIndex implements AutoCloseable {
         delete(encode(key));
     }
 
-    boolean isSealed(long volume, long file) throws IOException {
-        return run("read", () -> db.get(sealedKey(volume, file))) != null;
+    /** Returns the sealed files with their lengths, which may be {@link #UNKNOWN_LENGTH}. */
+    Map<SpaceUsage.FileId, Long> sealedFiles() throws IOException {
+        return run("read", () -> {
+            Map<SpaceUsage.FileId, Long> lengths = new HashMap<>();
+            try (RocksIterator iterator = db.newIterator()) {
+                for (iterator.seek(new byte[] {SEALED});
+                        iterator.isValid() && iterator.key()[0] == SEALED;
+                        iterator.next()) {
+                    ByteBuffer key = ByteBuffer.wrap(iterator.key());
+                    ByteBuffer value = ByteBuffer.wrap(iterator.value());
+                    lengths.put(
+                            new SpaceUsage.FileId(key.getLong(1), key.getLong(9)),
+                            value.hasRemaining() ? value.getLong() : UNKNOWN_LENGTH);
+                }
+                iterator.status();
+            }
+            return lengths;
+        });
     }
 
-    void putSealed(long volume, long file) throws IOException {
-        put(sealedKey(volume, file), new byte[0]);
+    void putSealed(long volume, long file, long length) throws IOException {
+        put(sealedKey(volume, file), Longs.toByteArray(length));
+    }
+
+    /** Returns the highest number that a file has had, or 0. */
+    long highestFile() throws IOException {
+        byte[] value = run("read", () -> db.get(HIGHEST_FILE));
+        return value == null ? 0 : Longs.fromByteArray(value);
+    }
+
+    void putHighestFile(long file) throws IOException {
+        put(HIGHEST_FILE, Longs.toByteArray(file));
     }
 
     void deleteSealed(long volume, long file) throws IOException {
@@ -172,6 +220,10 @@ final class ExtentIndex implements AutoCloseable {
                     return;
                 }
             }
+            // A read error looks like the end, and compaction would take the other extents for garbage.
+            iterator.status();
+        } catch (RocksDBException e) {
+            throw new UncheckedIOException(failed("read", e));
         } finally {
             use.readLock().unlock();
         }
@@ -200,7 +252,18 @@ final class ExtentIndex implements AutoCloseable {
         return ByteBuffer.allocate(9).put(kind).putLong(volume).array();
     }
 
-    private static IOException failed(String verb, RocksDBException e) {
-        return new IOException("cannot " + verb + " the extent index: " + e.getMessage(), e);
+    private IOException failed(String verb, RocksDBException e) {
+        IOException failure = new IOException("cannot " + verb + " the extent index: " + e.getMessage(), e);
+        if (isDamage(failure)) {
+            onDamage.accept(failure);
+        }
+        return failure;
+    }
+
+    /** Whether a call failed because a file of the index is damaged or missing. RocksDB's Java API has no code for the latter. */
+    static boolean isDamage(IOException failure) {
+        return RocksKeyValueStore.isCorruption(failure)
+                || failure.getCause() instanceof RocksDBException e
+                        && String.valueOf(e.getMessage()).contains("No such file");
     }
 }

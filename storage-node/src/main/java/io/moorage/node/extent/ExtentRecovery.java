@@ -1,6 +1,7 @@
 package io.moorage.node.extent;
 
 import com.sun.nio.file.ExtendedOpenOption;
+import io.moorage.node.extent.SpaceUsage.FileId;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.SystemFiles;
 import java.io.IOException;
@@ -8,13 +9,15 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Set;
+import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +25,9 @@ import org.slf4j.LoggerFactory;
  * Repairs the index when a store is opened. Files that are not sealed are read from header to header: finished extents that the
  * index lost in a crash are added again, and damaged ones are removed, so that they are fetched from another replica. Then all
  * files are sealed; new extents go to new files, so that a torn end of a file is never overwritten.
+ *
+ * <p><b>Parts of different ages.</b> A seal has the length of its file, so a file that was shortened, or replaced by another copy, is read
+ * again. The number of a file is never used twice: a seal or an extent of the former file would pass for one of the new file.
  *
  * <p><b>Suspect files.</b> After a failed sync the page cache still shows data that may not be on the disk, and a later sync may
  * succeed without writing it (Rebello et al., "Can Applications Recover from fsync Failures?", 2020). A file whose sync failed
@@ -32,11 +38,15 @@ final class ExtentRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(ExtentRecovery.class);
     private static final String SUSPECT_SUFFIX = ".suspect";
 
-    private record FileId(long volume, long file) {}
-
     private final Path directory;
     private final ExtentIndex index;
     private final SpaceUsage usage;
+    private final Map<FileId, Long> sizes = new HashMap<>();
+    /** For the files that were read: where their chain of headers ends. */
+    private final Map<FileId, Long> chainEnds = new HashMap<>();
+
+    private final Set<Path> incomplete = new TreeSet<>();
+    private long highestFile;
 
     ExtentRecovery(Path directory, ExtentIndex index, SpaceUsage usage) {
         this.directory = directory;
@@ -44,11 +54,9 @@ final class ExtentRecovery {
         this.usage = usage;
     }
 
-    /** Returns the highest number of any file, or 0. */
-    long run() throws IOException {
-        long highest = 0;
-        boolean unsealed = false;
-        Map<FileId, Long> sizes = new HashMap<>();
+    /** Returns the files that lack extents which the index had, or that are missing. */
+    List<Path> run() throws IOException {
+        Map<FileId, Long> seals = index.sealedFiles();
         List<Path> suspects = new ArrayList<>();
         for (Path volumeDirectory : SystemFiles.listOthers(directory.resolve("volumes"))) {
             long volume = Long.parseUnsignedLong(volumeDirectory.getFileName().toString(), 16);
@@ -58,68 +66,111 @@ final class ExtentRecovery {
                     continue;
                 }
                 long number = Long.parseLong(name.substring(0, name.length() - 4));
-                highest = Math.max(highest, number);
+                FileId id = new FileId(volume, number);
+                highestFile = Math.max(highestFile, number);
                 long size = Files.size(file);
-                sizes.put(new FileId(volume, number), size);
+                sizes.put(id, size);
                 usage.addFile(volume, number, size);
                 boolean suspect = Files.exists(suspectMark(file));
                 if (suspect) {
                     suspects.add(file);
                 }
-                if (suspect || !index.isSealed(volume, number)) {
-                    readFile(file, volume, number, suspect);
-                    unsealed = true;
+                Long sealedSize = seals.get(id);
+                if (suspect || sealedSize == null || sealedSize != size && sealedSize != ExtentIndex.UNKNOWN_LENGTH) {
+                    chainEnds.put(id, readFile(file, volume, number, suspect));
                 }
             }
         }
-        if (unsealed) {
-            // The extents must be durable before the seals, which say that the index knows all extents of a file.
-            index.flush();
-            for (SpaceUsage.FileUsage file : usage.files()) {
-                index.putSealed(file.volume(), file.file());
-            }
-        }
+        countLiveBytes();
+        updateSeals(seals);
         for (Path file : suspects) {
             Files.deleteIfExists(suspectMark(file));
         }
-        countLiveBytes(sizes);
-        return highest;
+        if (!incomplete.isEmpty()) {
+            LOG.warn(
+                    "these extent files are missing or incomplete; other replicas are asked for their extents: {}",
+                    incomplete);
+        }
+        return List.copyOf(incomplete);
     }
 
-    /** Counts the extents in the index, and removes those that exceed their files. */
-    private void countLiveBytes(Map<FileId, Long> sizes) throws IOException {
-        AtomicLong lost = new AtomicLong();
+    private void updateSeals(Map<FileId, Long> seals) throws IOException {
+        boolean hasChanged = !chainEnds.isEmpty() || !incomplete.isEmpty();
+        for (FileId id : seals.keySet()) {
+            if (!sizes.containsKey(id)) {
+                highestFile = Math.max(highestFile, id.file());
+                index.deleteSealed(id.volume(), id.file());
+                hasChanged = true;
+            }
+        }
+        if (highestFile > index.highestFile()) {
+            index.putHighestFile(highestFile);
+        }
+        if (hasChanged) {
+            // The extents must be durable before the seals, which say that the index knows all extents of a file.
+            index.flush();
+        }
+        for (Map.Entry<FileId, Long> file : sizes.entrySet()) {
+            if (!file.getValue().equals(seals.get(file.getKey()))) {
+                index.putSealed(file.getKey().volume(), file.getKey().file(), file.getValue());
+            }
+        }
+    }
+
+    /** Counts the extents in the index, and removes those that their files lack. */
+    private void countLiveBytes() throws IOException {
         try {
             index.forEach((key, location) -> {
-                long size = sizes.getOrDefault(new FileId(key.volume(), location.file()), 0L);
-                if (location.offset() + location.recordBytes() <= size) {
-                    usage.addLive(key.volume(), location.file(), location.recordBytes());
-                    return true;
-                }
                 try {
-                    index.delete(key);
+                    if (isInFile(key, location)) {
+                        usage.addLive(key.volume(), location.file(), location.recordBytes());
+                    } else {
+                        remove(key, location);
+                    }
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
-                lost.incrementAndGet();
                 return true;
             });
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
-        if (lost.get() > 0) {
-            LOG.warn(
-                    "{} extents in {} are missing from truncated files; fetching them from other replicas",
-                    lost,
-                    directory);
+    }
+
+    private boolean isInFile(ExtentKey key, ExtentLocation location) throws IOException {
+        FileId id = new FileId(key.volume(), location.file());
+        if (location.offset() + location.recordBytes() > sizes.getOrDefault(id, 0L)) {
+            return false;
+        }
+        // Beyond the chain there are zeros if the file is an older copy, and good extents if only a header is damaged.
+        return location.offset() < chainEnds.getOrDefault(id, Long.MAX_VALUE) || isIntact(key, location);
+    }
+
+    private void remove(ExtentKey key, ExtentLocation location) throws IOException {
+        index.delete(key);
+        incomplete.add(pathOf(key, location));
+        highestFile = Math.max(highestFile, location.file());
+    }
+
+    private Path pathOf(ExtentKey key, ExtentLocation location) {
+        return ExtentStore.pathOf(directory, key.volume(), location.file());
+    }
+
+    /** Reads a whole extent, and verifies its checksums. */
+    private boolean isIntact(ExtentKey key, ExtentLocation location) throws IOException {
+        try (FileChannel channel = FileChannel.open(pathOf(key, location), StandardOpenOption.READ)) {
+            new ExtentReader(channel, key, location).read(0, location.length(), null, (bytes, crc) -> {});
+            return true;
+        } catch (ExtentException | NoSuchFileException e) {
+            return false;
         }
     }
 
-    private void readFile(Path file, long volume, long number, boolean suspect) throws IOException {
+    /** Returns the offset at which there is no further header. */
+    private long readFile(Path file, long volume, long number, boolean suspect) throws IOException {
         int added = 0;
-        int removed = 0;
+        long offset = 0;
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            long offset = 0;
             while (true) {
                 ExtentFormat.Header header = readHeader(channel, offset);
                 if (header == null) {
@@ -132,11 +183,15 @@ final class ExtentRecovery {
                 ExtentFormat.Footer footer = ExtentFormat.parseTrailer(trailer, header.capacity());
                 ExtentLocation known = index.get(header.key());
                 boolean good = footer != null && header.key().volume() == volume;
-                if (!good && known != null && known.file() == number && known.offset() == offset) {
-                    index.delete(header.key());
-                    removed++;
+                boolean isKnownHere = known != null && known.file() == number && known.offset() == offset;
+                if (!good && isKnownHere) {
+                    remove(header.key(), known);
                 }
-                if (good && known == null && (!suspect || isOnDisk(file, offset, footer))) {
+                // The index may be older than a repair or a compaction, which has written a second copy.
+                if (good
+                        && !isKnownHere
+                        && (known == null || !isIntact(header.key(), known))
+                        && (!suspect || isOnDisk(file, offset, footer))) {
                     index.put(
                             header.key(),
                             new ExtentLocation(
@@ -154,9 +209,7 @@ final class ExtentRecovery {
         if (added > 0) {
             LOG.info("{} extents of {} added to the index again", added, file);
         }
-        if (removed > 0) {
-            LOG.warn("{} extents of {} are damaged; fetching them from other replicas", removed, file);
-        }
+        return offset;
     }
 
     /** Marks a file whose sync failed. */

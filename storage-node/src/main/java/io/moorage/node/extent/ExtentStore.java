@@ -1,6 +1,7 @@
 package io.moorage.node.extent;
 
 import com.google.common.base.Strings;
+import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.protocol.Reasons;
 import java.io.IOException;
@@ -57,6 +58,14 @@ public final class ExtentStore implements AutoCloseable {
      */
     public record Stats(long liveBytes, long garbageBytes, int files, int openFiles, long corruptions) {}
 
+    /**
+     * What the opening of the store found.
+     *
+     * @param isIndexNew whether the index was missing or damaged, so that it cannot tell what the files lack
+     * @param incompleteFiles files that lack extents which the index had, or that are missing
+     */
+    public record Recovered(boolean isIndexNew, List<Path> incompleteFiles) {}
+
     private final Path directory;
     private final Options options;
     private final InstantSource clock;
@@ -75,6 +84,7 @@ public final class ExtentStore implements AutoCloseable {
     private final AtomicLong nextFile = new AtomicLong(1);
     private final AtomicLong corruptions = new AtomicLong();
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
+    private volatile Recovered recovered;
 
     private ExtentStore(
             Path directory, Options options, InstantSource clock, Executor syncer, Disk disk, RocksResources resources)
@@ -85,24 +95,43 @@ public final class ExtentStore implements AutoCloseable {
         this.syncer = syncer;
         this.disk = disk;
         this.openFiles = new OpenFiles(options.openFiles());
-        this.index = new ExtentIndex(directory.resolve("index"), resources);
+        this.index = new ExtentIndex(
+                directory.resolve("index"),
+                resources,
+                e -> failure.compareAndSet(
+                        null,
+                        new IOException("the extent index is damaged; restart the node to rebuild it (" + e.getMessage()
+                                + ")")));
         Files.createDirectories(directory.resolve("volumes"));
         this.directWrites = options.directWrites() && DirectIo.isSupported(directory);
         this.compaction = new ExtentCompaction(this, index, usage, disk, clock);
     }
 
     /**
-     * Opens the store, creating it if it does not exist, and recovers from a crash.
+     * Opens the store, creating it if it does not exist, and recovers from a crash. A damaged index is rebuilt from the files.
      *
      * @param syncer runs syncs, which block; the number of its threads bounds how many files are synced at a time
      */
     public static ExtentStore open(
             Path directory, Options options, InstantSource clock, Executor syncer, Disk disk, RocksResources resources)
             throws IOException {
-        ExtentStore store = new ExtentStore(directory, options, clock, syncer, disk, resources);
         try {
-            long highest = new ExtentRecovery(directory, store.index, store.usage).run();
-            store.nextFile.set(highest + 1);
+            return recover(new ExtentStore(directory, options, clock, syncer, disk, resources));
+        } catch (IOException e) {
+            if (!ExtentIndex.isDamage(e)) {
+                throw e;
+            }
+            LOG.warn("{}: rebuilding the index from the extent files: {}", directory, e.getMessage());
+            DurableFiles.deleteTree(directory.resolve("index"));
+            return recover(new ExtentStore(directory, options, clock, syncer, disk, resources));
+        }
+    }
+
+    private static ExtentStore recover(ExtentStore store) throws IOException {
+        try {
+            List<Path> incomplete = new ExtentRecovery(store.directory, store.index, store.usage).run();
+            store.recovered = new Recovered(store.index.isNew(), incomplete);
+            store.nextFile.set(store.index.highestFile() + 1);
             return store;
         } catch (IOException | RuntimeException e) {
             store.close();
@@ -171,12 +200,17 @@ public final class ExtentStore implements AutoCloseable {
         }
         if (file == null) {
             long number = nextFile.getAndIncrement();
+            index.putHighestFile(number);
             Path path = pathOf(volume, number);
             Files.createDirectories(path.getParent());
             file = new ExtentFile(volume, number, path, directWrites, syncer, disk);
             active.put(volume, file);
         }
         return file;
+    }
+
+    public Recovered recovered() {
+        return recovered;
     }
 
     public boolean contains(ExtentKey key) throws IOException {
@@ -213,7 +247,14 @@ public final class ExtentStore implements AutoCloseable {
                     // Compaction has moved the extent since the look-up.
                     continue;
                 }
-                throw missing(key);
+                if (!location.equals(index.get(key))) {
+                    throw missing(key);
+                }
+                corruptions.incrementAndGet();
+                throw new ExtentException(
+                        ExtentException.Reason.CORRUPT,
+                        "extent " + key + " is lost: " + e.getFile() + " is missing",
+                        e);
             }
             try (file;
                     FileChannel direct = isUncached && directWrites ? openDirectly(key, location) : null) {
@@ -257,8 +298,10 @@ public final class ExtentStore implements AutoCloseable {
         seal(volume);
         index.deleteVolume(volume);
         usage.removeVolume(volume);
-        Path path = directoryOf(volume);
+        Path path = directoryOf(directory, volume);
         if (Files.exists(path)) {
+            // Otherwise the next start after a crash would take the files for lost.
+            index.flush();
             try (var files = Files.walk(path)) {
                 for (Path each : files.sorted(Comparator.reverseOrder()).toList()) {
                     openFiles.forget(each);
@@ -315,12 +358,16 @@ public final class ExtentStore implements AutoCloseable {
         return options;
     }
 
-    private Path directoryOf(long volume) {
+    private static Path directoryOf(Path directory, long volume) {
         return directory.resolve("volumes").resolve(Long.toHexString(volume));
     }
 
     Path pathOf(long volume, long file) {
-        return directoryOf(volume).resolve(Strings.padStart(Long.toString(file), 10, '0') + ".ext");
+        return pathOf(directory, volume, file);
+    }
+
+    static Path pathOf(Path directory, long volume, long file) {
+        return directoryOf(directory, volume).resolve(Strings.padStart(Long.toString(file), 10, '0') + ".ext");
     }
 
     /** Whether the file takes new extents. */

@@ -24,9 +24,9 @@
  * <h2>Index and recovery</h2>
  *
  * <p>{@code index} is a RocksDB database without a write-ahead log: 'E', volume, extent id → file, offset, capacity (4 bytes),
- * length (4 bytes), CRC32C, creation time; and 'S', volume, file → empty, for sealed files. A crash loses its latest changes. At
- * the next start, {@code ExtentRecovery} therefore reads all files that are not sealed, from header to header, and repairs the
- * index.
+ * length (4 bytes), CRC32C, creation time; 'S', volume, file → length, for sealed files; and 'N' → the highest number of a file. A
+ * crash loses its latest changes. At the next start, {@code ExtentRecovery} therefore reads all files that are not sealed, from header
+ * to header, and repairs the index. A missing or damaged index is rebuilt in the same way.
  *
  * <p>This works because headers are written in the order of the file, through the page cache, while data and footers are written
  * with direct I/O. The sync of any extent makes all headers before it durable, so recovery can step over extents that were never

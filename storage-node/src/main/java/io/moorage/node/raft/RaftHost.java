@@ -27,7 +27,6 @@ import io.moorage.node.raft.recovery.SupersededGroups;
 import io.moorage.node.raft.recovery.SupersessionCheck;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.replica.ReplicaResources;
-import io.moorage.node.replica.StateDirectory;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.rpc.PeerClient.PreVote;
@@ -112,21 +111,25 @@ public final class RaftHost implements AutoCloseable {
         superseded.finishMoves(groups.self());
         this.supersession = new SupersessionCheck(resources.peers(), superseded);
         supersession.beforeStart(directory.raft(), groups.self());
-        this.inspection = new LogInspection(
-                directory, group -> new StateDirectory(directory.group(group), resources), groups.self(), isInProcess);
+        this.inspection = new LogInspection(directory, groups::dataOf, groups.self(), isInProcess);
         this.floors = new LogFloors(directory);
         Map<UUID, LogInspection.Problem> problems = new TreeMap<>(inspection.findMissingLogs());
         List<UUID> locked = new ArrayList<>(lockedLogs.hide(resources.keys()));
         locked.removeAll(problems.keySet());
-        problems.putAll(inspection.run());
-        keepOnlyCopiesClosed(problems, lockedLogs);
-        this.server = RaftServer.newBuilder()
-                .setServerId(RaftPeerId.valueOf(groups.nodeId()))
-                .setProperties(RatisSettings.of(config, directory.raft(), directory.removed()))
-                .setParameters(RatisSettings.parameters(identity))
-                .setStateMachineRegistry(groups::newStateMachine)
-                .setOption(RaftStorage.StartupOption.RECOVER)
-                .build();
+        try {
+            problems.putAll(inspection.run());
+            keepOnlyCopiesClosed(problems, lockedLogs);
+            this.server = RaftServer.newBuilder()
+                    .setServerId(RaftPeerId.valueOf(groups.nodeId()))
+                    .setProperties(RatisSettings.of(config, directory.raft(), directory.removed()))
+                    .setParameters(RatisSettings.parameters(identity))
+                    .setStateMachineRegistry(groups::newStateMachine)
+                    .setOption(RaftStorage.StartupOption.RECOVER)
+                    .build();
+        } catch (IOException | RuntimeException e) {
+            groups.close();
+            throw e;
+        }
         lockedLogs.restore();
         this.client = new RatisClient(server);
         this.peerAddresses = new PeerAddressWatch(server);

@@ -60,6 +60,7 @@ public final class Replica {
     private final UUID group;
     private final Path directory;
     private final ReplicaResources resources;
+    private final ReplicaData data;
     private final StateDirectory stateDirectory;
     private final LogCipher logCipher;
     private final PeerDownloads peers;
@@ -78,10 +79,17 @@ public final class Replica {
 
     /** @param members the group's other members, the leader first if it is known */
     public Replica(UUID group, Path directory, ReplicaResources resources, Supplier<List<Member>> members) {
+        this(group, directory, resources, members, new ReplicaData(group, directory, resources));
+    }
+
+    /** @param data the replica takes over what a check has opened; the caller closes it if {@link #open} never does */
+    public Replica(
+            UUID group, Path directory, ReplicaResources resources, Supplier<List<Member>> members, ReplicaData data) {
+        this.data = data;
         this.group = group;
         this.directory = directory;
         this.resources = resources;
-        this.stateDirectory = new StateDirectory(directory, resources);
+        this.stateDirectory = data.stateDirectory();
         this.logCipher = new LogCipher(resources.keys(), group);
         this.peers = new PeerDownloads(group, members, resources.peers());
         this.reconciler = new ExtentReconciler(
@@ -117,9 +125,9 @@ public final class Replica {
     public void open() throws IOException {
         resources.keys().load(group);
         Files.createDirectories(directory);
-        store = stateDirectory.open();
+        store = data.takeState();
         purgedIndex = stateDirectory.purgedIndex();
-        extents = resources.openExtents(directory.resolve(EXTENTS));
+        extents = data.takeExtents();
         lifecycle.become(State.SERVING);
         reconciler.open(extents);
     }

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * The state of a replica on disk, a RocksDB store:
@@ -48,15 +49,10 @@ public final class StateDirectory {
         this.resources = resources;
     }
 
-    /** Applied log index of a closed replica; -1 if it has no state. */
+    /** Applied log index of a closed replica; -1 if its current state is missing, damaged, or about to be replaced. */
     public long appliedIndex() throws IOException {
-        // With ready/, a crash may have left state/ half deleted.
-        if (!Files.exists(current) || Files.exists(ready)) {
-            return -1;
-        }
-        try (GroupStore store = open(current)) {
-            return store.position().index();
-        }
+        Stored stored = inspect(GroupStore::close);
+        return stored.isCopy() ? -1 : stored.index();
     }
 
     /**
@@ -68,8 +64,13 @@ public final class StateDirectory {
      */
     public record Stored(long term, long index, boolean isCopy, String damage) {}
 
-    /** Examines the state of a closed replica. @throws IOException for causes other than damage, such as a full disk or a newer format */
-    public Stored inspect() throws IOException {
+    /**
+     * Examines the state of a closed replica.
+     *
+     * @param owner gets the store if it was opened, and has to close it
+     * @throws IOException for causes other than damage, such as a full disk or a newer format
+     */
+    Stored inspect(Consumer<GroupStore> owner) throws IOException {
         boolean isCopy = Files.exists(ready);
         Path state = isCopy ? ready : current;
         Path pointer = state.resolve("CURRENT");
@@ -86,7 +87,9 @@ public final class StateDirectory {
             return new Stored(0, -1, isCopy, state.resolve(manifest) + " is missing");
         }
         try {
-            GroupStore.Position position = positionOf(state);
+            GroupStore store = open(state);
+            GroupStore.Position position = store.position();
+            owner.accept(store);
             return new Stored(position.term(), position.index(), isCopy, "");
         } catch (IOException e) {
             if (RocksKeyValueStore.isCorruption(e)) {
@@ -126,9 +129,13 @@ public final class StateDirectory {
             DurableFiles.deleteTree(current);
             Files.move(ready, current, StandardCopyOption.ATOMIC_MOVE);
         }
+        deleteIncompleteCopies();
+        return open(current);
+    }
+
+    void deleteIncompleteCopies() throws IOException {
         DurableFiles.deleteTree(incoming);
         DurableFiles.deleteTree(rewritten);
-        return open(current);
     }
 
     /** Id of the key of the state that was opened last, or {@link DataKey#PLAIN}. */

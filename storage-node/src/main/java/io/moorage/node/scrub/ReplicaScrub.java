@@ -7,6 +7,7 @@ import io.moorage.node.replica.Replica;
 import io.moorage.node.scrub.ScrubProgress.Cursor;
 import io.moorage.node.store.StoreView;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -41,6 +42,10 @@ final class ReplicaScrub {
         // The open view keeps the replica from being closed or replaced.
         try (Replica.Reading reading = replica.readNow()) {
             return from.family() == null ? readExtents(from) : readState(reading.view(), from);
+        } catch (UncheckedIOException e) {
+            // The replica reports a damaged index, and its next start rebuilds it.
+            LOG.error("group {}: cannot list the extents", replica.group(), e);
+            return new Piece(from.nextPart(), 0, 1, null);
         }
     }
 

@@ -28,7 +28,7 @@ public record ScrubInterval(Duration length, String nodeId, long createdMs) {
         long quarterMs = Math.max(1, length.toMillis() / 4);
         long spreadMs = Math.floorMod(Longs.fromByteArray(Hashes.sha256(nodeId)), quarterMs);
         // A time in the future is from a clock that was wrong.
-        long dueMs = verifiedMs(last) > nowMs + Scrubber.MAX_CLOCK_SKEW.toMillis()
+        long dueMs = verifiedMs(last) > nowMs + Scrubber.MAX_TIME_AHEAD.toMillis()
                 ? nowMs
                 : verifiedMs(last) + length.toMillis() - spreadMs;
         // A scrub that had to leave out a replica is repeated, but not at once.

@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
 public final class Scrubber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
     private static final long SAVE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
-    /** Tolerated difference between the clocks of a caller and of this node. */
-    static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
+    /** A scheduled or recorded time that is further ahead of this node's clock comes from a wrong clock. */
+    static final Duration MAX_TIME_AHEAD = Duration.ofHours(1);
 
     /** A starting node has other work, and its replicas may still wait for their keys. */
     private static final Duration START_DELAY = TimeScale.pause(Duration.ofMinutes(1));
@@ -80,7 +80,7 @@ public final class Scrubber implements AutoCloseable {
      */
     public synchronized ScrubInfo start(long dueMs) throws IOException {
         long now = clock.millis();
-        if (dueMs <= 0 || dueMs > now + MAX_CLOCK_SKEW.toMillis()) {
+        if (dueMs <= 0 || dueMs > now + MAX_TIME_AHEAD.toMillis()) {
             throw CallException.refused(
                     ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
                     "due_ms is " + Instant.ofEpochMilli(dueMs)
@@ -155,7 +155,7 @@ public final class Scrubber implements AutoCloseable {
         synchronized (this) {
             while (progress == null || !progress.isRunning()) {
                 long now = clock.millis();
-                if (progress != null && progress.latestMs() > now + MAX_CLOCK_SKEW.toMillis()) {
+                if (progress != null && progress.latestMs() > now + MAX_TIME_AHEAD.toMillis()) {
                     // The clock was ahead, and these times would put off all scrubs.
                     progress = null;
                 }
@@ -164,7 +164,7 @@ public final class Scrubber implements AutoCloseable {
                         TimeUnit.NANOSECONDS.toMillis(settledNanos - System.nanoTime()));
                 if (waitMs > 0) {
                     // The machine may sleep, or its clock may be set.
-                    wait(Math.min(waitMs, MAX_CLOCK_SKEW.toMillis()));
+                    wait(Math.min(waitMs, MAX_TIME_AHEAD.toMillis()));
                     pause(0);
                 } else {
                     progress = ScrubProgress.begin(progress == null ? 0 : progress.dueMs(), now, progress);

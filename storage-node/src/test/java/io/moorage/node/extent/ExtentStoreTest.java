@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.protocol.Crc32c;
 import io.netty.buffer.ByteBufUtil;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ExtentStoreTest {
@@ -467,7 +469,105 @@ class ExtentStoreTest {
         return out.toByteArray();
     }
 
-    /** Reopens the store with an empty index, as if it had never been flushed. */
+    @ParameterizedTest
+    @CsvSource({"CURRENT, false", "CURRENT, true", "MANIFEST-, false", "MANIFEST-, true", ".sst, false", ".sst, true"})
+    void damagedIndexIsRebuilt(String part, boolean isPresent) throws Exception {
+        ExtentKey key = write(1, 1, data(1000, 1), 1000);
+        reopen();
+        store.close();
+        try (var files = Files.list(directory.resolve("index"))) {
+            for (Path file : files.filter(each -> each.getFileName().toString().contains(part))
+                    .toList()) {
+                if (isPresent) {
+                    byte[] bytes = Files.readAllBytes(file);
+                    bytes[10] ^= 1;
+                    Files.write(file, bytes);
+                } else {
+                    Files.delete(file);
+                }
+            }
+        }
+
+        open();
+
+        assertThat(store.recovered()).isEqualTo(new ExtentStore.Recovered(true, List.of()));
+        assertThat(store.failure()).isEmpty();
+        store.reclaim(true);
+        assertThat(read(key, 0, 1000)).isEqualTo(data(1000, 1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"missing", "shortened", "older"})
+    void incompleteFileIsNamedAndCanBePutBack(String damage) throws Exception {
+        write(1, 1, data(1000, 1), 1000);
+        Path file = files().get(0);
+        byte[] older = Files.readAllBytes(file);
+        ExtentKey lost = write(1, 2, data(1000, 2), 1000);
+        reopen();
+        store.close();
+        byte[] whole = Files.readAllBytes(file);
+        switch (damage) {
+            case "missing" -> Files.delete(file);
+            case "shortened" -> Files.write(file, Arrays.copyOf(whole, whole.length - 1));
+            default -> Files.write(file, older);
+        }
+
+        open();
+        assertThat(store.recovered().incompleteFiles()).containsExactly(file);
+        assertThat(store.contains(lost)).isFalse();
+        reopen();
+        ExtentKey later = write(1, 3, data(1000, 3), 1000);
+
+        store.close();
+        Files.write(file, whole);
+        open();
+        assertThat(read(lost, 0, 1000)).isEqualTo(data(1000, 2));
+        assertThat(read(later, 0, 1000)).isEqualTo(data(1000, 3));
+    }
+
+    @Test
+    void olderIndexLearnsOfLaterExtentsAndCopies(@TempDir Path older) throws Exception {
+        ExtentKey moved = write(1, 1, data(1000, 1), 1000);
+        reopen();
+        store.close();
+        try (var files = Files.list(directory.resolve("index"))) {
+            for (Path file : files.toList()) {
+                Files.copy(file, older.resolve(file.getFileName()));
+            }
+        }
+        open();
+        store.free(moved);
+        store.reclaim(true);
+        assertThat(files()).isEmpty();
+        reopen();
+        ExtentKey later = write(1, 2, data(1000, 2), 1000);
+        write(1, 1, data(1000, 1), 1000);
+        store.close();
+        DurableFiles.deleteTree(directory.resolve("index"));
+        Files.move(older, directory.resolve("index"));
+
+        open();
+
+        assertThat(store.recovered().incompleteFiles()).isEmpty();
+        assertThat(read(moved, 0, 1000)).isEqualTo(data(1000, 1));
+        assertThat(read(later, 0, 1000)).isEqualTo(data(1000, 2));
+    }
+
+    @Test
+    void extentOfAFileThatVanishesIsCorrupt() throws Exception {
+        ExtentKey key = write(1, 1, data(1000, 1), 1000);
+        Files.delete(files().get(0));
+
+        assertThatThrownBy(() -> read(key, 0, 1000))
+                .isInstanceOfSatisfying(
+                        ExtentException.class, e -> assertThat(e.reason()).isEqualTo(ExtentException.Reason.CORRUPT));
+    }
+
+    private void reopen() throws IOException {
+        store.close();
+        open();
+    }
+
     @Test
     void filesOfTheSystemAreNoExtents() throws Exception {
         byte[] data = data(100_000, 4);
@@ -480,6 +580,7 @@ class ExtentStoreTest {
         assertThat(read(key, 0, data.length)).isEqualTo(data);
     }
 
+    /** Reopens the store with an empty index, as if it had never been flushed. */
     private void reopenAfterCrash() throws IOException {
         store.close();
         try (var files = Files.walk(directory.resolve("index"))) {

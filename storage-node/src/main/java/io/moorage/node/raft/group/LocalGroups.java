@@ -6,6 +6,7 @@ import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.encryption.LogCipher;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.replica.Replica;
+import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.DaemonThreads;
@@ -51,6 +52,9 @@ public final class LocalGroups implements AutoCloseable {
     private final ReplicaResources resources;
     private final Function<UUID, Set<UUID>> predecessors;
     private final Map<UUID, GroupStateMachine> machines = new ConcurrentHashMap<>();
+    /** Closed here, because Ratis does not close a state machine that it has not initialized. */
+    private final Map<UUID, ReplicaData> data = new ConcurrentHashMap<>();
+
     private final ScheduledThreadPoolExecutor timer =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("proposer-timer"));
     private volatile RatisClient client;
@@ -72,10 +76,17 @@ public final class LocalGroups implements AutoCloseable {
         client = ratis;
     }
 
+    /** Returns the data of a closed replica for a check. If the group is added next, it takes over what the check has left open. */
+    public ReplicaData dataOf(UUID group) {
+        return data.computeIfAbsent(group, id -> new ReplicaData(id, directory.group(id), resources));
+    }
+
     /** Adds a group. Ratis calls this when it opens the group's log. */
     public StateMachine newStateMachine(RaftGroupId id) {
         UUID group = id.getUuid();
-        Replica replica = new Replica(group, directory.group(group), resources, () -> otherMembers(group));
+
+        Replica replica =
+                new Replica(group, directory.group(group), resources, () -> otherMembers(group), dataOf(group));
         GroupStateMachine machine = new GroupStateMachine(this, replica);
         machines.put(group, machine);
         return machine;
@@ -151,6 +162,7 @@ public final class LocalGroups implements AutoCloseable {
     /** Forgets a group that Ratis has removed. */
     public void remove(UUID group) {
         machines.remove(group);
+        closeData(group);
     }
 
     /** Stops taking part in a group. Its log, state and extents stay on disk. */
@@ -160,12 +172,18 @@ public final class LocalGroups implements AutoCloseable {
             client.removeGroup(group, false);
         } finally {
             close(machine);
+            closeData(group);
         }
     }
 
     /** Forgets a group that could not be opened. */
     public void discard(UUID group) {
         close(machines.remove(group));
+        closeData(group);
+    }
+
+    private void closeData(UUID group) {
+        Optional.ofNullable(data.remove(group)).ifPresent(ReplicaData::close);
     }
 
     /** Ratis does not close the state machine of a division that failed. Closing it twice does no harm. */
@@ -256,5 +274,6 @@ public final class LocalGroups implements AutoCloseable {
     @Override
     public void close() {
         timer.shutdownNow();
+        data.values().forEach(ReplicaData::close);
     }
 }

@@ -2,7 +2,7 @@ package io.moorage.node.raft.log;
 
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.disk.StorageDirectory;
-import io.moorage.node.replica.StateDirectory;
+import io.moorage.node.replica.ReplicaData;
 import io.moorage.protocol.SystemFiles;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  *       log is quarantined: renamed to {@code {group}.damaged}. The node starts without this replica, which has to be rebuilt as after
  *       the loss of a disk.
  *   <li>If that replica is its group's <b>only copy</b>, nothing can rebuild it. It stays closed and unchanged until its files are
- *       restored, or the owner creates the file {@code accept-loss}, which holds for one start.
+ *       restored, or the owner creates the file {@code accept-loss}, which holds for one start. That includes lost extents, which other
+ *       replicas just download.
  * </ul>
  */
 public final class LogInspection {
@@ -50,19 +51,22 @@ public final class LogInspection {
 
     private final StorageDirectory directory;
     private final Path logs;
-    private final Function<UUID, StateDirectory> states;
+    private final Function<UUID, ReplicaData> replicas;
     private final Member self;
     private final boolean isAlone;
     private final Path acceptLoss;
     /** Groups whose loss the owner has accepted, until they are checked. A locked one is checked long after the start. */
     private final Set<UUID> accepted = ConcurrentHashMap.newKeySet();
 
-    /** @param isAlone whether the node can have no peers */
+    /**
+     * @param replicas the data of a replica that can be used is left open, for the replica
+     * @param isAlone whether the node can have no peers
+     */
     public LogInspection(
-            StorageDirectory directory, Function<UUID, StateDirectory> states, Member self, boolean isAlone) {
+            StorageDirectory directory, Function<UUID, ReplicaData> replicas, Member self, boolean isAlone) {
         this.directory = directory;
         this.logs = directory.raft();
-        this.states = states;
+        this.replicas = replicas;
         this.self = self;
         this.isAlone = isAlone;
         this.acceptLoss = directory.root().resolve("accept-loss");
@@ -172,14 +176,33 @@ public final class LogInspection {
 
     /** Checks a closed replica, and cuts off a torn write. Returns what is wrong with it; empty if it can be used. */
     public Optional<Problem> inspect(UUID group) throws IOException {
+        ReplicaData data = replicas.apply(group);
+        boolean isUsable = false;
+        try {
+            Optional<Problem> problem = inspect(group, data);
+            isUsable = problem.isEmpty();
+            return problem;
+        } finally {
+            if (!isUsable) {
+                data.close();
+            }
+        }
+    }
+
+    private Optional<Problem> inspect(UUID group, ReplicaData data) throws IOException {
         boolean isAccepted = accepted.remove(group);
         boolean isOnlyCopy = isOnlyCopy(group);
-        ReplicaFiles files = new ReplicaFiles(directory, group, states.apply(group));
+        ReplicaFiles files = new ReplicaFiles(directory, group, data);
         String reason = files.findProblem(readEnd(group), isOnlyCopy);
         if (reason.isEmpty()) {
+            String lostExtents = isOnlyCopy && !isAccepted ? data.findLostExtents() : "";
+            if (!lostExtents.isEmpty()) {
+                return Optional.of(ofOnlyCopy(lostExtents));
+            }
             files.tidy();
         } else if (isOnlyCopy && isAccepted) {
             LOG.warn("group {}: {}; the loss was accepted with {}", group, reason, acceptLoss);
+            data.close();
             files.salvage(self);
         } else {
             return Optional.of(isOnlyCopy ? ofOnlyCopy(reason) : new Problem(reason, false));

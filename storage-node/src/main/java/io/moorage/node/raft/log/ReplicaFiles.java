@@ -3,6 +3,7 @@ package io.moorage.node.raft.log;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.log.LogFloors.Floor;
+import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.StateDirectory;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
@@ -34,15 +35,15 @@ final class ReplicaFiles {
     private final StateDirectory.Stored state;
     private final boolean hasDataDirectory;
 
-    ReplicaFiles(StorageDirectory directory, UUID group, StateDirectory stateDirectory) throws IOException {
+    ReplicaFiles(StorageDirectory directory, UUID group, ReplicaData data) throws IOException {
         this.directory = directory;
         this.group = group;
         this.log = directory.raft().resolve(group.toString());
         this.termFile = log.resolve("current").resolve("raft-meta");
         this.segments = new LogFiles(log);
         this.hasDataDirectory = Files.isDirectory(directory.group(group));
-        this.stateDirectory = stateDirectory;
-        this.state = stateDirectory.inspect();
+        this.stateDirectory = data.stateDirectory();
+        this.state = data.inspectState();
     }
 
     /**

@@ -7,8 +7,8 @@ import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.node.raft.log.LogInspection.Problem;
+import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.ReplicaResources;
-import io.moorage.node.replica.StateDirectory;
 import io.moorage.node.replica.TestReplicaResources;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore;
@@ -43,16 +43,19 @@ class LogInspectionTest {
     private final ReplicaResources resources;
     private final Path log;
     private final Path state;
+    private final ReplicaData data;
 
     LogInspectionTest(@TempDir Path root) throws Exception {
         directory = StorageDirectory.open(root, "self");
         resources = TestReplicaResources.of(rocks, peers, root);
         log = directory.raft().resolve(GROUP.toString());
         state = directory.group(GROUP).resolve("state");
+        data = new ReplicaData(GROUP, directory.group(GROUP), resources);
     }
 
     @AfterEach
     void close() {
+        data.close();
         directory.close();
         peers.close();
         rocks.close();
@@ -179,14 +182,14 @@ class LogInspectionTest {
     }
 
     private LogInspection inspection() {
-        return new LogInspection(
-                directory, group -> new StateDirectory(directory.group(group), resources), SELF, false);
+        return new LogInspection(directory, group -> data, SELF, false);
     }
 
     private Map<UUID, Problem> start() throws IOException {
         LogInspection inspection = inspection();
         Map<UUID, Problem> problems = new HashMap<>(inspection.findMissingLogs());
         problems.putAll(inspection.run());
+        data.close();
         return problems;
     }
 
