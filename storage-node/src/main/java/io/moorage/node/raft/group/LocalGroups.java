@@ -36,6 +36,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.statemachine.StateMachine;
+import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -218,8 +219,13 @@ public final class LocalGroups implements AutoCloseable {
     public RaftServer.Division division(UUID group) {
         machine(group);
         try {
-            return client.division(group);
-        } catch (IOException e) {
+            RaftServer.Division division = client.division(group);
+            if (division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
+                // Ratis opens the log after the state machine, and this throws until it has done so.
+                division.getInfo().getLastAppliedIndex();
+            }
+            return division;
+        } catch (IOException | IllegalStateException e) {
             throw notFound(group);
         }
     }
