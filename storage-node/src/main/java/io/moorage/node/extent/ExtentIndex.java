@@ -60,6 +60,7 @@ final class ExtentIndex implements AutoCloseable {
                 .setCreateIfMissing(true)
                 .setWriteBufferManager(resources.writeBuffers())
                 .setWriteBufferSize(4L << 20)
+                .setArenaBlockSize(RocksResources.ARENA_BLOCK_BYTES)
                 .setMaxOpenFiles(64)
                 .setKeepLogFileNum(2)
                 .setMaxLogFileSize(1 << 20)

@@ -62,6 +62,7 @@ public final class RocksKeyValueStore implements KeyValueStore {
             ColumnFamilyOptions familyOptions = own(new ColumnFamilyOptions()
                     .setTableFormatConfig(resources.newTableConfig().setBlockSize(16 * 1024))
                     .setWriteBufferSize((family == Family.DATA ? 16 : 8) * MIB)
+                    .setArenaBlockSize(RocksResources.ARENA_BLOCK_BYTES)
                     .setCompressionType(CompressionType.LZ4_COMPRESSION));
             if (family == Family.REFS) {
                 // Most look-ups find nothing: a bloom filter of 64 KiB spares the search of the memtable.

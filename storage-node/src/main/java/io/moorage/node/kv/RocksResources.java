@@ -16,6 +16,12 @@ import org.rocksdb.WriteBufferManager;
  * one bound on memtables, a few write batches. Thread-safe. Close it after every database that uses it.
  */
 public final class RocksResources implements AutoCloseable {
+    /**
+     * A memtable takes memory in blocks of this size. With RocksDB's 1 MiB, a few groups with almost empty memtables would use up the write
+     * buffers, and each write would then wait for a flush.
+     */
+    public static final long ARENA_BLOCK_BYTES = 64 << 10;
+
     static {
         RocksDB.loadLibrary();
     }

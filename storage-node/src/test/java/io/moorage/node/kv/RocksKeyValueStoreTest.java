@@ -6,8 +6,10 @@ import io.moorage.node.kv.KeyValueStore.Mutation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,6 +31,33 @@ class RocksKeyValueStoreTest {
                             .mapToLong(file -> file.toFile().length())
                             .sum())
                     .isBetween(1L, 10L * valueBytes);
+        }
+    }
+
+    @Test
+    void manyGroupsWithLittleDataDoNotExhaustTheWriteBuffers(@TempDir Path groups) throws Exception {
+        List<RocksKeyValueStore> stores = new ArrayList<>();
+        try (RocksResources shared = new RocksResources(4 << 20, 16 << 20)) {
+            for (int group = 0; group < 6; group++) {
+                stores.add(RocksKeyValueStore.open(groups.resolve("group-" + group), shared));
+            }
+            for (byte round = 0; round < 5; round++) {
+                for (RocksKeyValueStore each : stores) {
+                    for (Family family : Family.values()) {
+                        each.write(
+                                List.of(),
+                                List.of(new KeyValueStore.Mutation(family, new byte[] {round}, new byte[4096])));
+                    }
+                }
+            }
+
+            try (var files = Files.walk(groups)) {
+                assertThat(files.filter(file -> file.toString().endsWith(".sst")))
+                        .as("flushed tables")
+                        .isEmpty();
+            } finally {
+                stores.forEach(RocksKeyValueStore::close);
+            }
         }
     }
 }
