@@ -6,6 +6,7 @@ import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.encryption.LogCipher;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.replica.Replica;
+import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.DaemonThreads;
@@ -35,6 +36,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.statemachine.StateMachine;
+import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +53,9 @@ public final class LocalGroups implements AutoCloseable {
     private final ReplicaResources resources;
     private final Function<UUID, Set<UUID>> predecessors;
     private final Map<UUID, GroupStateMachine> machines = new ConcurrentHashMap<>();
+    /** Closed here, because Ratis does not close a state machine that it has not initialized. */
+    private final Map<UUID, ReplicaData> data = new ConcurrentHashMap<>();
+
     private final ScheduledThreadPoolExecutor timer =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("proposer-timer"));
     private volatile RatisClient client;
@@ -72,10 +77,17 @@ public final class LocalGroups implements AutoCloseable {
         client = ratis;
     }
 
+    /** Returns the data of a closed replica for a check. If the group is added next, it takes over what the check has left open. */
+    public ReplicaData dataOf(UUID group) {
+        return data.computeIfAbsent(group, id -> new ReplicaData(id, directory.group(id), resources));
+    }
+
     /** Adds a group. Ratis calls this when it opens the group's log. */
     public StateMachine newStateMachine(RaftGroupId id) {
         UUID group = id.getUuid();
-        Replica replica = new Replica(group, directory.group(group), resources, () -> otherMembers(group));
+
+        Replica replica =
+                new Replica(group, directory.group(group), resources, () -> otherMembers(group), dataOf(group));
         GroupStateMachine machine = new GroupStateMachine(this, replica);
         machines.put(group, machine);
         return machine;
@@ -151,6 +163,7 @@ public final class LocalGroups implements AutoCloseable {
     /** Forgets a group that Ratis has removed. */
     public void remove(UUID group) {
         machines.remove(group);
+        closeData(group);
     }
 
     /** Stops taking part in a group. Its log, state and extents stay on disk. */
@@ -160,12 +173,18 @@ public final class LocalGroups implements AutoCloseable {
             client.removeGroup(group, false);
         } finally {
             close(machine);
+            closeData(group);
         }
     }
 
     /** Forgets a group that could not be opened. */
     public void discard(UUID group) {
         close(machines.remove(group));
+        closeData(group);
+    }
+
+    private void closeData(UUID group) {
+        Optional.ofNullable(data.remove(group)).ifPresent(ReplicaData::close);
     }
 
     /** Ratis does not close the state machine of a division that failed. Closing it twice does no harm. */
@@ -200,8 +219,13 @@ public final class LocalGroups implements AutoCloseable {
     public RaftServer.Division division(UUID group) {
         machine(group);
         try {
-            return client.division(group);
-        } catch (IOException e) {
+            RaftServer.Division division = client.division(group);
+            if (division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
+                // Ratis opens the log after the state machine, and this throws until it has done so.
+                division.getInfo().getLastAppliedIndex();
+            }
+            return division;
+        } catch (IOException | IllegalStateException e) {
             throw notFound(group);
         }
     }
@@ -256,5 +280,6 @@ public final class LocalGroups implements AutoCloseable {
     @Override
     public void close() {
         timer.shutdownNow();
+        data.values().forEach(ReplicaData::close);
     }
 }
