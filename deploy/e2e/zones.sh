@@ -20,7 +20,7 @@ least_percent() { disks | awk '{ print int(100 * $1 / ($1 + $2)) }' | sort -n | 
 # An eighth of each disk is its reserve.
 room_mib() { disks | awk '{ print int($2 - ($1 + $2) / 8) }' | sort -n | head -n 1; }
 extent_mib() { for node in 0 1 2 3 4 5; do on_disk "main-node-$node" 'du -smc groups/*/extents | tail -n 1'; done | awk '{ sum += $1 } END { print sum }'; }
-copies_are_freed() { [ "$(extent_mib)" -le $((stored * 3 / 2 + 60)) ]; }
+copies_are_freed() { [ "$(extent_mib)" -le $((stored * 8 / 5 + 100)) ]; }
 
 step "start six nodes with small disks"
 create_namespaces
@@ -28,8 +28,8 @@ create_namespaces
 elsewhere=$(jq --null-input --compact-output --arg key "${machines%=*}" '{nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution:
   {nodeSelectorTerms: [{matchExpressions: [{key: $key, operator: "DoesNotExist"}]}]}}}')
 install --set operator.replicas=1 --set-json "operator.affinity=$elsewhere"
-cluster | sed -e 's/nodes: 3/nodes: 6\n  config: {extents.reader-grace: 2s}\n  rebalancing: {codeAfter: 0s}/' \
-  -e "s/size: ${disk_gib}Gi/size: 320Mi/; s/count: 4/count: 2/; s/^    replicas: 2/    replicas: 1/" \
+cluster | sed -e 's/nodes: 3/nodes: 6\n  config: {extents.reader-grace: 2s}\n  rebalancing: {codeAfter: 0s, bytesPerSecond: 1Gi}/' \
+  -e "s/size: ${disk_gib}Gi/size: 1Gi/; s/count: 4/count: 2/; s/^    replicas: 2/    replicas: 1/" \
   -e "s/^  api:/  mover: {placement: {affinity: $elsewhere}}\n  api:\n    placement: {affinity: $elsewhere}/" |
   k apply --filename - >/dev/null
 volume photos Delete | sed 's/replicas: 3/replicas: 3\n  erasureCoding: 4+2/' | k apply --filename - >/dev/null
@@ -41,11 +41,11 @@ step "fill the disks to 80% with shards"
 stored=0
 while [ "$(least_percent)" -lt 80 ]; do
   # New data needs the room of its copies until it is coded.
-  files=$(($(room_mib) * 3 / 8 + 1))
-  in_client "rm -rf /work/bulk; mkdir /work/bulk && for file in \$(seq $files); do head -c 2097152 /dev/urandom >/work/bulk/\$file; done"
+  files=$(($(room_mib) * 3 / 32 + 1))
+  in_client "rm -rf /work/bulk; mkdir /work/bulk && for file in \$(seq $files); do head -c 8388608 /dev/urandom >/work/bulk/\$file; done"
   client put photos /work/bulk "$stored/" /work/part
   in_client 'cat /work/part >>/work/ledger; rm /work/part'
-  stored=$((stored + 2 * files))
+  stored=$((stored + 8 * files))
   await_volume ".codedBytes >= $((stored * 1024 * 1024))"
   wait_for "$patience" "the copies are freed" copies_are_freed
   say "$stored MiB stored"

@@ -1201,6 +1201,7 @@ components:
       properties:
         bytes: {type: integer}
         badCopies: {type: integer, description: Copies and shards that are damaged or missing. The nodes repair them if they can}
+        unverifiedExtents: {type: integer, description: 'Extents that may be unreadable, because nodes have not read their part'}
         skipped: {type: array, items: {type: string}, description: 'Nodes that have not read their part, and why'}
         truncated: {type: boolean}
         next: {type: string}

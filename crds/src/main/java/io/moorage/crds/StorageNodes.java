@@ -73,7 +73,8 @@ public final class StorageNodes {
                 .mapToObj(ordinal -> node(cluster.getMetadata().getName(), ordinal));
     }
 
-    private static Map<String, String> knownZones(StorageCluster cluster) {
+    /** Returns the zone of each node that has answered once, by its name; "" for none. */
+    public static Map<String, String> knownZones(StorageCluster cluster) {
         Map<String, String> zones = new HashMap<>();
         Stream.ofNullable(cluster.getStatus())
                 .flatMap(status -> status.nodes().stream())

@@ -96,6 +96,7 @@ final class Housekeeping implements AutoCloseable {
         forPeers(500, "asking for the keys of locked replicas", raft.encrypted()::maintain);
         forPeers(1000, "downloading missing extents", () -> forEachReplica(Replica::repair));
         forPeers(SLOW_ROUND_MS, "freeing extents", this::freeExtents);
+        everyMillis(60_000, "rebuilding damaged states", () -> forEachReplica(this::rebuildIfDamaged));
         everyMillis(60_000, "closing idle checkpoints", checkpoints::closeIdle);
         // Proposed by each group's leader, and applied by all its members.
         forCommands(200, "expiring leases", () -> forEachLedGroup(this::expireLeases));
@@ -154,6 +155,12 @@ final class Housekeeping implements AutoCloseable {
                             "only " + space.freeBytes()
                                     + " bytes are free, too few to write its log: delete other files "
                                     + "from the disk, or give the node a larger one");
+        }
+    }
+
+    private void rebuildIfDamaged(Replica replica) throws IOException {
+        if (replica.stateDamage().isKnown() && !raft.isOnlyMember(replica.group())) {
+            raft.membership().stopDamaged(replica.group(), "records of its state cannot be read");
         }
     }
 

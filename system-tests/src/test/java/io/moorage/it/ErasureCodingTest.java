@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.moorage.admin.audit.ContentCheck;
 import io.moorage.admin.audit.ExtentAudit;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.membership.GroupRecovery;
@@ -386,6 +387,26 @@ class ErasureCodingTest {
 
         cluster.start(0);
         awaitAllShards(striped);
+        checkAll();
+    }
+
+    @Test
+    void shardsThatAreDamagedInDifferentStripesAreRepaired() throws Exception {
+        start(3, new ErasureCode(2, 1));
+        write("a", MIB + 100_000);
+        code(Duration.ZERO);
+        for (int node = 0; node < 3; node++) {
+            DiskDamage.flipBit(
+                    DiskDamage.find(cluster.directory(node, striped), DiskDamage.EXTENTS)
+                            .get(0),
+                    List.of(20_000, 300_000, 540_000).get(node));
+        }
+
+        assertThat(ContentCheck.step(client, store.volume(), "").badCopies()).isPositive();
+        await().atMost(TIMEOUT)
+                .until(() -> ContentCheck.step(client, store.volume(), "").badCopies() == 0);
+        checkAll();
+        cluster.stop(0);
         checkAll();
     }
 

@@ -6,11 +6,13 @@ import static io.moorage.testkit.TestFiles.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.testkit.DiskDamage;
@@ -63,6 +65,37 @@ class LostExtentFilesTest {
                         .contains(ReplicaState.REPLICA_STATE_CATCHING_UP);
                 cluster.stop(0);
             }
+        }
+    }
+
+    @Test
+    void onlyCopyWithADamagedSmallFileIsNotReadyUntilThatIsDeleted(@TempDir Path directory) throws Exception {
+        try (InProcessCluster cluster = new InProcessCluster(directory, 1, Map.of())) {
+            VolumeStore volume = cluster.volume("v");
+            put(volume, "small", content(30_000), CallOptions.DEFAULT);
+            cluster.stop(0);
+            DiskDamage.flipBit(
+                    DiskDamage.find(cluster.directory(0, volume.volume().group()), name -> name.endsWith(".blob"))
+                            .get(0),
+                    15_000);
+            cluster.start(0);
+            cluster.awaitReady("v");
+
+            assertThat(VolumeCheck.run(cluster.client(), volume.volume(), false).faults())
+                    .containsExactly("small, or an earlier version of it, cannot be read from node node-0");
+            cluster.stop(0);
+            cluster.start(0);
+            await().atMost(LIMIT)
+                    .ignoreExceptions()
+                    .until(() -> cluster.replica(0, volume.volume().group())
+                            .orElseThrow()
+                            .getReason()
+                            .contains("its state is damaged"));
+
+            volume.delete("small", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+            assertThat(VolumeCheck.run(cluster.client(), volume.volume(), false).isClean())
+                    .isTrue();
+            cluster.awaitReady("v");
         }
     }
 

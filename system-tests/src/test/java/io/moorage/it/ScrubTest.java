@@ -133,9 +133,22 @@ class ScrubTest {
         put(volume, "large-1", content(LARGE), CallOptions.DEFAULT);
         assertThat(unreadable()).containsExactly("large-0", "large-2");
         cluster.stop(NODE);
+        assertThat(ContentCheck.step(cluster.client(), volume.volume(), "").unverified())
+                .isGreaterThanOrEqualTo(2);
         UnreadableEntries without = volume.unreadable("");
         assertThat(without.silent()).singleElement().asString().startsWith("node-" + NODE);
         assertThat(without.entries()).hasSize(2);
+
+        // The lost files must not keep the others from getting their third copy again.
+        DiskDamage.deleteTree(cluster.directory(NODE));
+        cluster.start(NODE);
+        try (Healer healer = new Healer(cluster.client())) {
+            await().atMost(LIMIT)
+                    .ignoreExceptions()
+                    .until(() -> replica().getMembersCount() == 3
+                            && replica().getMissingExtents() == 2
+                            && replica().getUnavailableExtents() == 2);
+        }
     }
 
     @Test
@@ -154,6 +167,7 @@ class ScrubTest {
         put(volume, "recent", content(100_000), call);
         volume.delete("recent", always, call);
         TestControlPlane.setVersioning(cluster.client(), volume.volume(), VersioningState.VERSIONING_STATE_ENABLED);
+        long replaced = volume.stat("large-2", call).orElseThrow().getVersion();
         put(volume, "large-2", content(10), call);
         UploadDirectory upload = new UploadDirectory("a/film", UploadDirectory.newId(Instant.now()));
         put(volume.hidden(), upload.path() + "00001", content(100_000), call);
@@ -182,12 +196,41 @@ class ScrubTest {
                 .containsExactlyInAnyOrder(
                         "large-1 cannot be read in snapshot 'before'",
                         "large-2 cannot be read in snapshot 'before'",
-                        "large-2 cannot be read in a noncurrent version",
+                        "large-2 cannot be read in the noncurrent version " + replaced,
                         "recent cannot be read in the history window",
                         "a/film cannot be read in multipart upload " + upload.id());
         assertThat(VolumeCheck.run(cluster.client(), clone, false).unreadableKeys())
                 .containsExactly("large-0", "large-1", "large-2");
         assertThatThrownBy(() -> volume.unreadable("\u0001?")).hasMessageContaining("startAfter");
+    }
+
+    @Test
+    void copiesThatAreDamagedInDifferentPlacesOrDeletedWhileOpenAreRepaired() throws Exception {
+        for (int node = 0; node < 3; node++) {
+            for (Path file : DiskDamage.find(replicaDirectory(node), DiskDamage.EXTENTS)) {
+                DiskDamage.flipBit(file, 300_000 + 700_000L * node);
+            }
+        }
+        assertThat(ContentCheck.step(cluster.client(), volume.volume(), "").badCopies())
+                .isPositive();
+        assertThat(VolumeCheck.run(cluster.client(), volume.volume(), false).unreadableKeys())
+                .isEmpty();
+        cluster.awaitReady("v");
+
+        for (int node = 0; node < 3; node++) {
+            for (Path file : DiskDamage.find(replicaDirectory(node), DiskDamage.EXTENTS)) {
+                Files.delete(file);
+            }
+        }
+        assertThat(ContentCheck.step(cluster.client(), volume.volume(), "").badCopies())
+                .isPositive();
+        await().atMost(LIMIT)
+                .until(() ->
+                        ContentCheck.step(cluster.client(), volume.volume(), "").badCopies() == 0);
+        assertThat(DiskDamage.find(replicaDirectory(NODE), DiskDamage.EXTENTS)).isNotEmpty();
+        for (int i = 0; i < 3; i++) {
+            assertThat(get(volume, "large-" + i, CallOptions.DEFAULT)).isEqualTo(content(LARGE + i));
+        }
     }
 
     private List<String> unreadable() {

@@ -1,7 +1,9 @@
 package io.moorage.admin.audit;
 
 import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.HashMultiset;
 import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Multiset;
 import io.moorage.admin.places.Places;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
@@ -14,6 +16,7 @@ import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Lenders;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
@@ -39,11 +42,12 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param bytes stored bytes of the extents that were read
  * @param badCopies copies and shards that were damaged or missing
+ * @param unverified extents that lack a good copy, or enough shards, unless a skipped member has them
  * @param skipped members that have not read their part, and why; one sentence each
  * @param next where the next step starts; "" after the last one
  */
 @NullMarked
-public record ContentCheck(long bytes, long badCopies, List<String> skipped, String next) {
+public record ContentCheck(long bytes, long badCopies, long unverified, List<String> skipped, String next) {
     private static final int STEP_EXTENTS = 500;
     private static final long STEP_BYTES = 128L << 20;
 
@@ -54,6 +58,8 @@ public record ContentCheck(long bytes, long badCopies, List<String> skipped, Str
     private record Source(Volume volume, boolean isBorrowed) {}
 
     private record Holder(GroupId group, long owner) {}
+
+    private record Counts(long badCopies, long unverified) {}
 
     /**
      * Reads the next 128 MiB.
@@ -70,7 +76,7 @@ public record ContentCheck(long bytes, long badCopies, List<String> skipped, Str
         List<Source> sources = sources(client, ref);
         int index = Integer.parseInt(position.group(1));
         if (index >= sources.size()) {
-            return new ContentCheck(0, 0, List.of(), "");
+            return new ContentCheck(0, 0, 0, List.of(), "");
         }
         Extent.Builder after = Extent.newBuilder();
         if (position.group(2) != null) {
@@ -98,10 +104,13 @@ public record ContentCheck(long bytes, long badCopies, List<String> skipped, Str
         }
         Set<String> skipped = new TreeSet<>();
         long badCopies = 0;
+        long unverified = 0;
         for (Holder holder : batches.keySet()) {
-            badCopies += read(client, holder, batches.get(holder), skipped);
+            Counts counts = read(client, holder, batches.get(holder), skipped);
+            badCopies += counts.badCopies();
+            unverified += counts.unverified();
         }
-        return new ContentCheck(bytes, badCopies, List.copyOf(skipped), next);
+        return new ContentCheck(bytes, badCopies, unverified, List.copyOf(skipped), next);
     }
 
     /** An unfinished clone may use all extents of its lenders. */
@@ -127,8 +136,7 @@ public record ContentCheck(long bytes, long badCopies, List<String> skipped, Str
                 : new Holder(home, extent.hasLenderId() ? extent.getLenderId() : volume);
     }
 
-    /** Returns the number of bad copies. */
-    private static long read(MoorageClient client, Holder holder, List<Extent> extents, Set<String> skipped) {
+    private static Counts read(MoorageClient client, Holder holder, List<Extent> extents, Set<String> skipped) {
         ClusterSnapshot cluster = client.directory().recentSnapshot();
         GroupId id = cluster.current(holder.group());
         List<Member> members =
@@ -136,7 +144,8 @@ public record ContentCheck(long bytes, long badCopies, List<String> skipped, Str
         if (members.isEmpty()) {
             skipped.add("no storage node that answers has group " + id);
         }
-        long badCopies = 0;
+        Multiset<Extent> bad = HashMultiset.create();
+        int readers = 0;
         for (Member member : members) {
             String node = "node " + Members.nameOf(member.getNodeId());
             if (cluster.group(id).isPresent()
@@ -146,14 +155,24 @@ public record ContentCheck(long bytes, long badCopies, List<String> skipped, Str
             }
             try {
                 FindMissingResponse answer = client.extents().verify(member, id, holder.owner(), extents);
-                badCopies += answer.getExtentsCount();
-                if (!answer.getVerified()) {
+                if (answer.getVerified()) {
+                    bad.addAll(answer.getExtentsList());
+                    readers++;
+                } else {
                     skipped.add(node + " runs an earlier release");
                 }
             } catch (MoorageException e) {
                 skipped.add(e.getMessage());
             }
         }
-        return badCopies;
+        int spare = readers - ErasureCode.of(id).map(ErasureCode::data).orElse(1);
+        boolean haveAllRead = readers > 0 && readers == members.size();
+        return new Counts(
+                bad.size(),
+                haveAllRead
+                        ? 0
+                        : extents.stream()
+                                .filter(extent -> bad.count(extent) > spare)
+                                .count());
     }
 }

@@ -50,6 +50,10 @@ record UnreadableFiles(List<String> keys, List<String> elsewhere, Set<String> si
                 page.hasSkippedKept());
     }
 
+    boolean isCutShort() {
+        return keys.size() == MAX_NAMED || elsewhere.size() == MAX_NAMED;
+    }
+
     boolean isEmpty() {
         return keys.isEmpty() && elsewhere.isEmpty();
     }

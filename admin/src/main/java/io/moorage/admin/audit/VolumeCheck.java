@@ -1,10 +1,13 @@
 package io.moorage.admin.audit;
 
+import com.google.common.base.Stopwatch;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.Members;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
@@ -22,15 +25,17 @@ import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
  * Proves that a volume is consistent while it is in use: entries and reference counts in its home group, reference counts and extents
  * in all groups.
  *
- * @param references of one replica's state; the others have the same, or they would have stopped
+ * @param references the counts of one replica's state, and the faults of all that answer
  * @param extents differences between the home group and the data groups
  * @param coldFaults objects that cold stores lack, and stores that do not answer; one sentence each
  * @param unreadableKeys the first 100 current files with bytes that no node can provide now
@@ -46,6 +51,8 @@ public record VolumeCheck(
         List<String> unreadableElsewhere,
         List<String> unchecked) {
     private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration REPAIR_TIME = Duration.ofSeconds(10);
+    private static final Duration REPAIR_POLL = Duration.ofMillis(250);
 
     /** Returns all findings but the {@link #unreadableKeys} and the differences in {@link #extents}. */
     public List<String> faults() {
@@ -81,7 +88,8 @@ public record VolumeCheck(
                         CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM))
                 .getVolumesList();
         // A follower must have caught up with that read.
-        CheckReferencesResponse references = checkReferences(volume, extents, directory, calls.seen(volume.group()));
+        CheckReferencesResponse references =
+                checkReferences(volume, extents, directory, cluster, calls.seen(volume.group()));
         for (Volume owner : new Lenders(volumes).withLenders(volume.id())) {
             for (ExtentPlacement store : ColdPlaces.inColdStores(owner)) {
                 coldExtents += store.getExtents();
@@ -117,6 +125,13 @@ public record VolumeCheck(
                 unchecked.isEmpty() && findings.lost() == 0 && lostCold.isEmpty() && isAtFullStrength(cluster);
         UnreadableFiles unreadable =
                 hasAllData ? UnreadableFiles.NONE : UnreadableFiles.search(client, cluster, volume, lostCold);
+        if (!unreadable.isEmpty() && isRepairing(cluster)) {
+            // Copies that are damaged in different places give a good one.
+            unreadable = UnreadableFiles.search(client, awaitRepairs(client), volume, lostCold);
+        }
+        if (unreadable.isCutShort()) {
+            unchecked.add("there may be more files that cannot be read; `moorage volume unreadable` lists all");
+        }
         if (unreadable.hasSkippedKept()) {
             unchecked.add("only current files were searched for lost bytes; finish the upgrade of the storage nodes");
         }
@@ -128,6 +143,25 @@ public record VolumeCheck(
                 references, findings, coldExtents, coldFaults, unreadable.keys(), unreadable.elsewhere(), unchecked);
     }
 
+    /** Whether a replica has not tried yet to fetch all extents that it lacks. */
+    private static boolean isRepairing(ClusterSnapshot cluster) {
+        return cluster.groups().stream()
+                .flatMap(group -> group.replicas().values().stream())
+                .anyMatch(replica ->
+                        replica.getMissingExtents() > replica.getUnavailableExtents() + replica.getDoubtfulExtents());
+    }
+
+    /** Waits for up to {@link #REPAIR_TIME}, and returns the state then. */
+    private static ClusterSnapshot awaitRepairs(MoorageClient client) {
+        Stopwatch waited = Stopwatch.createStarted();
+        ClusterSnapshot cluster;
+        do {
+            Uninterruptibles.sleepUninterruptibly(REPAIR_POLL);
+            cluster = new ClusterSnapshot(client.admin().describe(DESCRIBE_TIMEOUT));
+        } while (isRepairing(cluster) && waited.elapsed().compareTo(REPAIR_TIME) < 0);
+        return cluster;
+    }
+
     private static boolean isAtFullStrength(ClusterSnapshot cluster) {
         return cluster.isComplete()
                 && cluster.groups().stream()
@@ -135,23 +169,36 @@ public record VolumeCheck(
                                 group.problem(group.replicationFactor()).isEmpty());
     }
 
-    /** Asks a follower if there is one, because the leader has more to do. */
+    /** Asks all members, because the disk of each has its own copy of the small files. Returns the counts of one, and the faults of all. */
     private static CheckReferencesResponse checkReferences(
-            VolumeRef volume, ExtentCalls extents, GroupDirectory directory, long minVersion) {
+            VolumeRef volume, ExtentCalls extents, GroupDirectory directory, ClusterSnapshot cluster, long minVersion) {
         Optional<GroupDirectory.Route> route = directory.route(volume.group());
         List<Member> members = route.map(GroupDirectory.Route::members).orElse(List.of()).stream()
                 .sorted((one, other) -> Boolean.compare(isLeader(route.get(), one), isLeader(route.get(), other)))
                 .toList();
         MoorageException last = new MoorageException(
                 ErrorCode.ERROR_CODE_UNAVAILABLE, "no node that answers holds group " + volume.group());
+        CheckReferencesResponse counts = null;
+        Set<String> faults = new LinkedHashSet<>();
         for (Member member : members) {
             try {
-                return extents.checkReferences(member, volume.group(), volume.id(), minVersion);
+                if (counts == null || cluster.node(member.getNodeId()).isPresent()) {
+                    CheckReferencesResponse own =
+                            extents.checkReferences(member, volume.group(), volume.id(), minVersion);
+                    counts = counts == null || counts.getEntries() == 0 ? own : counts;
+                    faults.addAll(own.getFaultsList());
+                    own.getDamagedList()
+                            .forEach(key -> faults.add(key + ", or an earlier version of it, cannot be read from node "
+                                    + Members.nameOf(member.getNodeId())));
+                }
             } catch (MoorageException e) {
                 last = e;
             }
         }
-        throw last;
+        if (counts == null) {
+            throw last;
+        }
+        return counts.toBuilder().clearFaults().addAllFaults(faults).build();
     }
 
     private static boolean isLeader(GroupDirectory.Route route, Member member) {

@@ -52,6 +52,7 @@ import java.util.stream.Stream;
  *   <li>At most one step per group, and a step adds, removes or replaces one member.
  *   <li>The {@link ReplicaHealth#HEALTHY} members that stay are a majority of the present members. The only exception
  *       is a draining member of a group whose members are all healthy: it takes part until its successor has joined.
+ *       Extents that no member delivers keep a group neither from dropping a member whose disk is gone, nor from adding one.
  *   <li>In a striped group, whose slots {@link SlotPlanner} assigns, that majority need only follow the log. But a member that answers
  *       and has its data leaves only when no shard is missing without it, and no shards are deleted while any is missing.
  *   <li>In a group of copies, the replica of a former member is deleted only while a member has all extents.
@@ -192,11 +193,17 @@ public final class MembershipPlanner {
             String why = successor
                     .map(id -> "node " + name + " came back without its data, as " + id)
                     .orElse("the log of node " + name + " is damaged");
+            // A member without its disk has nothing that the others could still get from it.
+            boolean isSafe = successor.isPresent()
+                            && countSettled(group) > group.members().size() / 2
+                    || isSafeWithout(group, nodeId);
             return Optional.of(
-                    isSafeWithout(group, nodeId)
+                    isSafe
                             ? without(group, nodeId, why)
                             : new Blocked(
-                                    group.id(), why + "; it joins again when a majority of the others is healthy"));
+                                    group.id(),
+                                    why + "; it joins again when a majority of the others is healthy"
+                                            + adviceOnLoss(group)));
         }
         // A closed group without data is being removed anyway.
         boolean draining = isDraining(nodeId)
@@ -233,7 +240,8 @@ public final class MembershipPlanner {
         boolean safe = isSafeWithout(group, old.getNodeId()) || draining && group.areAll(ReplicaHealth.HEALTHY);
         if (!safe) {
             return Optional.of(new Blocked(
-                    group.id(), why + "; its replica is replaced when a majority of the others is healthy"));
+                    group.id(),
+                    why + "; its replica is replaced when a majority of the others is healthy" + adviceOnLoss(group)));
         }
         Optional<String> lack = group.shards()
                 .filter(shards -> !isSilent(old.getNodeId()) && !shards.areCompleteBeside(old.getNodeId()))
@@ -346,7 +354,9 @@ public final class MembershipPlanner {
         }
         // Members of a striped group heal side by side, so that it lacks shards for the shortest time.
         if (owner.isEmpty()
-                && !group.areAll(group.code().isPresent() ? ReplicaHealth.FOLLOWING : ReplicaHealth.HEALTHY)) {
+                && (group.code().isPresent()
+                        ? !group.areAll(ReplicaHealth.FOLLOWING)
+                        : countSettled(group) < group.members().size())) {
             return Optional.of(new Blocked(group.id(), why + "; another one joins when the present ones are healthy"));
         }
         boolean hasPreferredLeader = group.members().stream().anyMatch(member -> member.getPriority() > 0);
@@ -442,6 +452,26 @@ public final class MembershipPlanner {
                         && group.is(ReplicaHealth.HEALTHY, id))
                 .findFirst()
                 .map(to -> new MoveLeader(group.id(), to, why));
+    }
+
+    /** Counts the members that are healthy, or lack only extents that no member delivers. One lost file must not keep the others from healing. */
+    private static long countSettled(GroupSnapshot group) {
+        boolean hasLoss = group.possibleLoss().isPresent();
+        return group.memberIds().stream()
+                .filter(id -> group.is(ReplicaHealth.HEALTHY, id)
+                        || hasLoss
+                                && group.is(ReplicaHealth.FOLLOWING, id)
+                                && group.replica(id)
+                                        .filter(replica ->
+                                                replica.getMissingExtents() == replica.getUnavailableExtents())
+                                        .isPresent())
+                .count();
+    }
+
+    private static String adviceOnLoss(GroupSnapshot group) {
+        return group.possibleLoss().isPresent()
+                ? ". It may have the only copy of files that `moorage fsck` names: bring it back, give the node an empty disk, or delete these files"
+                : "";
     }
 
     /** Whether the healthy members without this one are a majority of the present members. */

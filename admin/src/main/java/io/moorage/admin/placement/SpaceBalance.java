@@ -54,7 +54,7 @@ public final class SpaceBalance {
         return Optional.ofNullable(best);
     }
 
-    /** How much more free space, in percent, the disks have that only the target group uses. */
+    /** How much more free space, in percent, the disks have that only the target group uses; NaN if those of one group do not answer. */
     private static double difference(ClusterSnapshot cluster, GroupSnapshot from, GroupSnapshot to) {
         return averageFreePercent(cluster, to, from) - averageFreePercent(cluster, from, to);
     }
@@ -65,7 +65,7 @@ public final class SpaceBalance {
                 .flatMap(id -> cluster.node(id).stream())
                 .mapToInt(NodeReport::expectedFreePercent)
                 .average()
-                .orElse(0);
+                .orElse(Double.NaN);
     }
 
     /** Replicas of the source may lack extents, because their disks are full. */

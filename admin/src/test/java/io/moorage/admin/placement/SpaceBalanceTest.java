@@ -68,6 +68,15 @@ class SpaceBalanceTest {
     }
 
     @Test
+    void aNodeThatDoesNotAnswerIsNotTakenForAFullDisk() {
+        group(CAPACITY / 10, 0, 1, 2);
+        group(0, 0, 1, 3);
+        ClusterSnapshot without =
+                new ClusterSnapshot(IntStream.of(0, 1, 3).mapToObj(this::report).toList());
+        assertThat(SpaceBalance.plan(without, Set.of())).isEmpty();
+    }
+
+    @Test
     void spaceThatMovedExtentsStillTakeCountsAsFree() {
         group(CAPACITY * 6 / 10, 0, 1, 2);
         group(CAPACITY * 6 / 10, 3, 4, 5);

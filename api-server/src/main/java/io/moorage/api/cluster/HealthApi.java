@@ -20,9 +20,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Collectors;
 
 /** Liveness and readiness of this server, and the health of the whole cluster, at /storage/health. */
 public final class HealthApi {
+    private static final int MAX_NAMED_VOLUMES = 10;
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
     /** Readiness needs no credentials, so the cluster's answer is cached for this time. */
@@ -86,6 +88,23 @@ public final class HealthApi {
         }
     }
 
+    /** Names the volumes that may have lost files; "" if there are none. */
+    private static String possibleLoss(ClusterSnapshot cluster, List<ManagedVolume> volumes) {
+        List<String> names = volumes.stream()
+                .filter(volume -> volume.phase() == ManagedVolume.Phase.DEGRADED && volume.group() != null)
+                .filter(volume ->
+                        cluster.possibleLoss(volume.group(), volume.volume()).isPresent())
+                .map(volume -> volume.volume().getSpec().getName())
+                .toList();
+        return names.isEmpty()
+                ? ""
+                : "files may be unreadable; run `moorage fsck` for "
+                        + names.stream().limit(MAX_NAMED_VOLUMES).collect(Collectors.joining(", "))
+                        + (names.size() > MAX_NAMED_VOLUMES
+                                ? " and " + (names.size() - MAX_NAMED_VOLUMES) + " more volumes"
+                                : "");
+    }
+
     /**
      * Reports Unavailable if a volume is, or if the volumes are not known; Degraded if a volume is, a node does not answer, a group
      * lacks a member, or the control plane has trouble; else Ready.
@@ -108,7 +127,8 @@ public final class HealthApi {
         ClusterSnapshot cluster =
                 new ClusterSnapshot(nodes.stream().map(ManagedNode::view).toList());
         String stopped = unavailable ? stoppedReplica(cluster) : "";
-        for (String trouble : List.of(stopped, plane.trouble(), plane.missingReplicas())) {
+        for (String trouble :
+                List.of(stopped, possibleLoss(cluster, volumes), plane.trouble(), plane.missingReplicas())) {
             if (!trouble.isEmpty()) {
                 degraded = true;
                 reason = reason.isEmpty() ? trouble : reason + "; " + trouble;

@@ -247,6 +247,7 @@ public final class FileReads {
                 new CheckReport.Contents(
                         step.bytes(),
                         step.badCopies(),
+                        step.unverified(),
                         step.skipped(),
                         !step.next().isEmpty(),
                         step.next()));

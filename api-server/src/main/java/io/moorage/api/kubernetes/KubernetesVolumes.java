@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -450,7 +451,12 @@ final class KubernetesVolumes implements VolumeSettings {
     private ManagedVolume show(Volume volume) {
         ManagedVolume shown = ManagedVolumes.of(volume, live)
                 .withRateLimits(RateLimitSpecs.limits(volume.getSpec().rateLimits()))
-                .withCoding(VolumeResources.erasureCoding(volume.getSpec()), live.snapshot());
+                .withCoding(
+                        VolumeResources.erasureCoding(volume.getSpec()),
+                        live.snapshot()
+                                .withZones(watch.cluster()
+                                        .map(StorageNodes::knownZones)
+                                        .orElse(Map.of())));
         return shown.withEncryption(VolumeResources.encryption(volume)
                 .map(state -> new ManagedVolume.EncryptionState(
                         storedEncryption(shown).orElse(state).keySecret(),

@@ -8,8 +8,10 @@ import io.moorage.protocol.ByteSize;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.CheckReport;
 import java.io.IOException;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -40,10 +42,8 @@ public final class FsckCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException {
-        if (!quick) {
-            readContents();
-        }
-        CheckReport result = session.client().volumes().check(volume, repair);
+        List<String> unread = quick ? List.of() : readContents();
+        CheckReport result = withFaults(session.client().volumes().check(volume, repair), unread);
         long lost = result.lostExtents();
         long leftOver = result.leftOverExtents();
         if (session.json()) {
@@ -78,7 +78,10 @@ public final class FsckCommand extends CliCommand {
         if (lost + leftOver > 0 && !isMended || !result.faults().isEmpty()) {
             throw Failure.of(
                     ExitCode.CONFLICT,
-                    "volume " + volume + (result.faults().isEmpty() ? " has differences" : " has faults")
+                    "volume " + volume
+                            + (result.faults().isEmpty()
+                                    ? " has differences"
+                                    : " has faults; see \"Find lost files\" in the manual")
                             + (repair || lost + leftOver == 0
                                     ? ""
                                     : "; `moorage fsck --repair " + volume + "` repairs those between groups"));
@@ -86,9 +89,27 @@ public final class FsckCommand extends CliCommand {
         return ExitCode.DONE;
     }
 
-    private void readContents() throws IOException {
+    private static CheckReport withFaults(CheckReport report, List<String> more) {
+        return new CheckReport(
+                report.entries(),
+                report.noncurrentVersions(),
+                report.snapshotRecords(),
+                report.extents(),
+                report.extentsInOtherGroups(),
+                report.lostExtents(),
+                report.leftOverExtents(),
+                report.coldExtents(),
+                report.unreadableKeys(),
+                report.misfits(),
+                report.misfitKeys(),
+                Stream.concat(report.faults().stream(), more.stream()).toList());
+    }
+
+    /** Returns why some contents were not read. */
+    private List<String> readContents() throws IOException {
         long bytes = 0;
         long badCopies = 0;
+        long unverified = 0;
         Set<String> skipped = new TreeSet<>();
         try (ProgressLine line = new ProgressLine(session)) {
             CheckReport.Contents part;
@@ -97,6 +118,7 @@ public final class FsckCommand extends CliCommand {
                 part = session.client().volumes().checkContents(volume, after);
                 bytes += part.bytes();
                 badCopies += part.badCopies();
+                unverified += part.unverifiedExtents();
                 skipped.addAll(part.skipped());
                 after = part.next();
                 if (part.truncated()) {
@@ -107,8 +129,7 @@ public final class FsckCommand extends CliCommand {
             if (!Failure.of(e).problem().equals("not-found")) {
                 throw e;
             }
-            session.warn("the contents were not read, because the API server runs an earlier release");
-            return;
+            return List.of("the contents were not read, because the API server runs an earlier release; use --quick");
         }
         session.info("read " + ByteSize.format(bytes) + " of contents");
         if (badCopies > 0) {
@@ -116,6 +137,10 @@ public final class FsckCommand extends CliCommand {
                     + " damaged or missing; the nodes repair what they can");
         }
         skipped.forEach(why -> session.warn("not all copies were read: " + why));
+        return unverified == 0
+                ? List.of()
+                : List.of(Units.count(unverified, "extent is", "extents are")
+                        + " not known to be readable, because too few nodes have read them; try again, or use --quick");
     }
 
     private void report(long extents, String problem) {

@@ -389,7 +389,8 @@ public final class VolumeCommands extends CliCommand.Group {
                         file -> table.row(ByteSize.format(file.lostBytes()), ByteSize.format(file.size()), file.key()));
                 session.print(table);
             }
-            session.info(Units.count(files.size(), "file", "files") + " of volume " + name + " cannot be read");
+            session.info(Units.count(files.size(), "current file", "current files") + " of volume " + name
+                    + " cannot be read");
             kept.forEach(each -> session.info(each.file().key() + " cannot be read in " + each.where()));
             if (!silent.isEmpty()) {
                 session.info("These nodes did not answer; they may have some of the missing bytes: "

@@ -62,6 +62,28 @@ public final class ClusterSnapshot {
         replicas.forEach((group, each) -> groups.put(group, new GroupSnapshot(group, each, answering)));
     }
 
+    /**
+     * Returns this snapshot with zones for the nodes that report none. Before Kubernetes 1.35 only the operator can learn them.
+     *
+     * @param zones by node name
+     */
+    public ClusterSnapshot withZones(Map<String, String> zones) {
+        return new ClusterSnapshot(
+                nodes.stream()
+                        .map(node -> new NodeReport(
+                                node.address(),
+                                node.info()
+                                        .map(info -> info.getZone().isEmpty()
+                                                ? info.toBuilder()
+                                                        .setZone(zones.getOrDefault(info.getName(), ""))
+                                                        .build()
+                                                : info),
+                                node.replicas(),
+                                node.error()))
+                        .toList(),
+                silentFor);
+    }
+
     /** The reports of all nodes, in the order in which they are configured. */
     public List<NodeReport> nodes() {
         return nodes;
@@ -180,7 +202,7 @@ public final class ClusterSnapshot {
                         .stream())
                 .findFirst()
                 .map(why -> "files may be unreadable: " + why + "; `moorage fsck "
-                        + volume.getSpec().getName() + "` names them");
+                        + volume.getSpec().getName() + "` names those of this volume");
     }
 
     /** Returns the groups other than its home group that store extents of a volume, or of its lenders. */

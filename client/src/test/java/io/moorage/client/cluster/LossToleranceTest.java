@@ -11,9 +11,11 @@ import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Role;
 import io.moorage.protocol.v1.Volume;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -43,6 +45,17 @@ class LossToleranceTest {
         assertThat(digits(LossTolerance.ofNames(cluster, GROUP))).isEqualTo(names);
     }
 
+    @Test
+    void zonesFromTheOperatorCountForNodesThatReportNone() {
+        List<String> places = List.of("-11", "-22", "c33");
+        ClusterSnapshot cluster = new ClusterSnapshot(
+                IntStream.range(0, 3).mapToObj(i -> report(i, places)).toList());
+
+        assertThat(LossTolerance.ofNames(cluster.withZones(Map.of("n0", "a", "n1", "b", "n2", "a")), GROUP)
+                        .zones())
+                .isEqualTo(1);
+    }
+
     private static String digits(LossTolerance tolerance) {
         return "" + tolerance.disks() + tolerance.machines() + tolerance.zones();
     }
@@ -60,6 +73,7 @@ class LossToleranceTest {
                 .forEach(i -> replica.addMembers(Member.newBuilder().setNodeId("n" + i)));
         NodeInfo info = NodeInfo.newBuilder()
                 .setId("n" + node)
+                .setName("n" + node)
                 .setZone(place.get(0))
                 .setMachine(place.get(1))
                 .setDiskId(place.get(2))

@@ -73,7 +73,10 @@ final class HealingJob extends UpkeepJob {
             return Next.DONE;
         }
         why = "they are missing on " + String.join(", ", lackingNodes(snapshot));
-        return now.isAfter(progressAt.plus(STALL))
+        boolean hasGivenUp = snapshot.groups().stream()
+                .flatMap(group -> group.replicas().values().stream())
+                .allMatch(replica -> replica.getMissingExtents() == replica.getUnavailableExtents());
+        return hasGivenUp || now.isAfter(progressAt.plus(STALL))
                 ? Next.waiting(
                         "the disk is full, or other nodes cannot deliver the data; `moorage fsck` names files that cannot be read",
                         SurveyJob.INTERVAL)

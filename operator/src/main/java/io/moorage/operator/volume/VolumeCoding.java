@@ -1,6 +1,7 @@
 package io.moorage.operator.volume;
 
 import io.moorage.admin.placement.CodedSpace;
+import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.LossTolerance;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageNodes;
@@ -50,18 +51,20 @@ final class VolumeCoding {
     }
 
     /** Empty if the volume neither has a code nor coded data. */
-    static Optional<ErasureCodingStatus> status(GroupVolumes home, io.moorage.protocol.v1.Volume volume) {
+    static Optional<ErasureCodingStatus> status(
+            StorageCluster cluster, GroupVolumes home, io.moorage.protocol.v1.Volume volume) {
         String code = volume.getSpec().getErasureCode();
         CodedSpace space = CodedSpace.of(volume, home.group().replicasOf(volume));
         if (code.isEmpty() && space.codedBytes() == 0) {
             return Optional.empty();
         }
+        ClusterSnapshot nodes = home.cluster().withZones(StorageNodes.knownZones(cluster));
         return Optional.of(new ErasureCodingStatus(
                 code.isEmpty() ? null : code,
                 space.codedBytes(),
                 space.savedBytes(),
-                tolerance(LossTolerance.ofBytes(home.cluster(), home.id(), volume)),
-                tolerance(LossTolerance.ofNames(home.cluster(), home.id()))));
+                tolerance(LossTolerance.ofBytes(nodes, home.id(), volume)),
+                tolerance(LossTolerance.ofNames(nodes, home.id()))));
     }
 
     private static Tolerance tolerance(LossTolerance losses) {

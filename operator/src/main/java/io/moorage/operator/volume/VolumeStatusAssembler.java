@@ -67,6 +67,7 @@ final class VolumeStatusAssembler {
                 status.formerGroup(previous.group());
             }
             status.erasureCoding(VolumeCoding.status(
+                            cluster,
                             assessment.group().orElseThrow(),
                             assessment.volume().get())
                     .orElse(null));

@@ -55,9 +55,11 @@ public record CheckReport(
      * What the storage nodes have found when they read a part of a volume's contents.
      *
      * @param badCopies copies and shards that are damaged or missing. The nodes repair them if they can
+     * @param unverifiedExtents extents that may be unreadable, because nodes have not read their part
      * @param skipped nodes that have not read their part, and why
      */
-    public record Contents(long bytes, long badCopies, List<String> skipped, boolean truncated, String next) {}
+    public record Contents(
+            long bytes, long badCopies, long unverifiedExtents, List<String> skipped, boolean truncated, String next) {}
 
     /** A file that has lost bytes. */
     public record DamagedFile(String key, long size, @AsText long version, long lostBytes) {}

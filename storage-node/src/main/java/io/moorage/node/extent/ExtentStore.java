@@ -62,9 +62,10 @@ public final class ExtentStore implements AutoCloseable {
      * What the opening of the store found.
      *
      * @param isIndexNew whether the index was missing or damaged, so that it cannot tell what the files lack
+     * @param isIndexFormer whether an earlier release wrote the index. After a crash, that may still name the files of a deleted volume
      * @param incompleteFiles files that lack extents which the index had, or that are missing
      */
-    public record Recovered(boolean isIndexNew, List<Path> incompleteFiles) {}
+    public record Recovered(boolean isIndexNew, boolean isIndexFormer, List<Path> incompleteFiles) {}
 
     private final Path directory;
     private final Options options;
@@ -129,8 +130,9 @@ public final class ExtentStore implements AutoCloseable {
 
     private static ExtentStore recover(ExtentStore store) throws IOException {
         try {
+            boolean isFormer = !store.index.isNew() && store.index.highestFile() == 0;
             List<Path> incomplete = new ExtentRecovery(store.directory, store.index, store.usage).run();
-            store.recovered = new Recovered(store.index.isNew(), incomplete);
+            store.recovered = new Recovered(store.index.isNew(), isFormer, incomplete);
             store.nextFile.set(store.index.highestFile() + 1);
             return store;
         } catch (IOException | RuntimeException e) {
@@ -231,7 +233,7 @@ public final class ExtentStore implements AutoCloseable {
         read(key, offset, length, false, sink);
     }
 
-    /** @param isUncached whether to bypass the page cache if the store can. That saves a copy, and evicts nothing */
+    /** @param isUncached whether to bypass the page cache if the store can. That saves a copy, evicts nothing, and shows what the disk has */
     public void read(ExtentKey key, int offset, int length, boolean isUncached, ExtentReader.Sink sink)
             throws IOException {
         for (int attempt = 0; ; attempt++) {
@@ -250,6 +252,7 @@ public final class ExtentStore implements AutoCloseable {
                 if (!location.equals(index.get(key))) {
                     throw missing(key);
                 }
+                seal(key.volume());
                 corruptions.incrementAndGet();
                 throw new ExtentException(
                         ExtentException.Reason.CORRUPT,
@@ -258,6 +261,15 @@ public final class ExtentStore implements AutoCloseable {
             }
             try (file;
                     FileChannel direct = isUncached && directWrites ? openDirectly(key, location) : null) {
+                Path path = pathOf(key.volume(), location.file());
+                if (isUncached && file.hasLeft(path) && location.equals(index.get(key))) {
+                    // Other reads still get the bytes, and so does the repair. That must not go to the same file.
+                    seal(key.volume());
+                    throw new ExtentException(
+                            ExtentException.Reason.CORRUPT,
+                            "extent " + key + " is in danger: " + path + " was deleted or replaced",
+                            null);
+                }
                 new ExtentReader(file.channel(), key, location).read(offset, length, direct, sink);
                 return;
             } catch (ExtentException e) {

@@ -2,11 +2,15 @@ package io.moorage.node.extent;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Caches files that are open for reading. Beyond a bound it closes those that were not used for the longest time, but none that is
@@ -17,10 +21,21 @@ final class OpenFiles implements AutoCloseable {
     /** Keeps a file open. Close it after reading. */
     final class Handle implements AutoCloseable {
         private final FileChannel channel;
+        private final Object fileKey;
         private int readers;
 
-        private Handle(FileChannel channel) {
-            this.channel = channel;
+        private Handle(Path path) throws IOException {
+            this.fileKey = fileKey(path);
+            this.channel = FileChannel.open(path, StandardOpenOption.READ);
+        }
+
+        /** Whether the file was deleted or replaced since it was opened. Its bytes then last only until it is closed. */
+        boolean hasLeft(Path path) throws IOException {
+            try {
+                return !Objects.equals(fileKey, fileKey(path));
+            } catch (NoSuchFileException e) {
+                return true;
+            }
         }
 
         FileChannel channel() {
@@ -48,7 +63,7 @@ final class OpenFiles implements AutoCloseable {
     synchronized Handle open(Path path) throws IOException {
         Handle handle = open.get(path);
         if (handle == null) {
-            handle = new Handle(FileChannel.open(path, StandardOpenOption.READ));
+            handle = new Handle(path);
             open.put(path, handle);
         }
         handle.readers++;
@@ -73,6 +88,10 @@ final class OpenFiles implements AutoCloseable {
     public synchronized void close() {
         open.values().forEach(OpenFiles::closeQuietly);
         open.clear();
+    }
+
+    private static Object fileKey(Path path) throws IOException {
+        return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
     }
 
     private void evict() {

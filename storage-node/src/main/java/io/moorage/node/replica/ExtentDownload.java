@@ -45,6 +45,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A shard that has to be computed is made from all bytes of the extent, and is stored only if these have the extent's checksum. Others
  * are copied as they are, verified block by block: a successor's from the owner of its slot, and a new data shard from the cells of a copy.
+ * A {@link #patch} of a shard also relies on the checksums of blocks.
  */
 @NullMarked
 record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, ExtentRef extent) {
@@ -148,6 +149,96 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
         } catch (IOException e) {
             noteFailure(address, e);
             return false;
+        }
+    }
+
+    /**
+     * Puts the share together block by block, from this replica's good blocks and those of the other members. That is slow, but works if
+     * all of them are damaged in different places. Returns whether it has worked.
+     */
+    boolean patch(ByteString group, List<String> addresses) throws InterruptedIOException {
+        ReadExtentsRequest request = request(group, extent.volumeId(), false);
+        List<String> order = new ArrayList<>(addresses);
+        Extent whole = Extent.newBuilder()
+                .setIdHigh(extent.idHigh())
+                .setIdLow(extent.idLow())
+                .setLength(extent.storedLength())
+                .setStoredLength(extent.storedLength())
+                .build();
+        ErasureCode code = share.code();
+        int length = share.bytesOf(extent);
+        try (Output output = new Output()) {
+            for (int at = 0; at < length; at += ErasureCode.CELL_BYTES) {
+                int bytes = Math.min(ErasureCode.CELL_BYTES, length - at);
+                if (copyOwnBlock(at, bytes, output)) {
+                    continue;
+                }
+                if (code == null) {
+                    copyBlock(
+                            order,
+                            request,
+                            whole.toBuilder().setOffset(at).setLength(bytes).build(),
+                            output);
+                } else {
+                    decodeCell(
+                            code, new MemberShards(request, addresses, peers::bulk, slot -> false), whole, at, output);
+                }
+            }
+            if (code == null && (int) output.crc.getValue() != extent.crc32c()) {
+                throw new IOException("the extent does not have its checksum");
+            }
+            output.finish();
+            return true;
+        } catch (IOException e) {
+            noteFailure("single blocks", e);
+            return false;
+        }
+    }
+
+    private boolean copyOwnBlock(int offset, int length, Output output) throws IOException {
+        ByteBuffer block = ByteBuffer.allocate(length);
+        try {
+            extents.read(
+                    share.keyOf(MissingExtents.key(extent)),
+                    offset,
+                    length,
+                    (bytes, crc) -> block.put(bytes.nioBuffer()));
+        } catch (IOException e) {
+            noteFailure("its own disk", e);
+            return false;
+        }
+        output.accept(block.flip());
+        return true;
+    }
+
+    /** Leaves the member that has delivered first in the order, so that a silent one delays only one block. */
+    private void copyBlock(List<String> order, ReadExtentsRequest request, Extent range, Output output)
+            throws IOException {
+        for (int tried = 0; tried < order.size(); tried++) {
+            ByteBuffer block = ByteBuffer.allocate(range.getLength());
+            try (Window window = copyWindow(order.get(0), request, List.of(range))) {
+                window.transferTo(block::put);
+            } catch (IOException e) {
+                noteFailure(order.get(0), e);
+                Collections.rotate(order, -1);
+                continue;
+            }
+            output.accept(block.flip());
+            return;
+        }
+        throw new IOException("no member has the block at " + range.getOffset());
+    }
+
+    /** Computes the cell at an offset of this replica's shard from its stripe. */
+    private void decodeCell(ErasureCode code, Shards shards, Extent whole, int offset, Output output)
+            throws IOException {
+        int start = offset * code.data();
+        int length = Math.min(code.data() * ErasureCode.CELL_BYTES, whole.getLength() - start);
+        try (Window stripe = stripeWindow(
+                code,
+                shards,
+                whole.toBuilder().setOffset(start).setLength(length).build())) {
+            stripe.transferTo(new ShardEncoder(code, code.shardIn(share.slot(), extent.idHigh()), length, output));
         }
     }
 

@@ -460,7 +460,8 @@ final class ExtentReconciler implements DownloadPool.Queue {
                 .setIdHigh(extent.idHigh())
                 .setIdLow(extent.idLow())
                 .build();
-        return extents.download(present, new ExtentCopy(extent, GroupId.bytes(group), id, addresses), true);
+        return extents.download(present, new ExtentCopy(extent, GroupId.bytes(group), id, addresses), true)
+                || extents.patch(present, extent, GroupId.bytes(group), addresses);
     }
 
     /** Whether this group logged an extent before its upload or move had ended, so that only the home group knows if it is in use. */
@@ -483,7 +484,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
                         present.keyOf(MissingExtents.key(extent)),
                         0,
                         present.bytesOf(extent),
-                        false,
+                        true,
                         (bytes, crc) -> {});
             }
             return true;

@@ -62,6 +62,7 @@ public final class Replica {
     private final ReplicaResources resources;
     private final ReplicaData data;
     private final StateDirectory stateDirectory;
+    private final StateDamage stateDamage;
     private final LogCipher logCipher;
     private final PeerDownloads peers;
     private final ExtentReconciler reconciler;
@@ -90,6 +91,7 @@ public final class Replica {
         this.directory = directory;
         this.resources = resources;
         this.stateDirectory = data.stateDirectory();
+        this.stateDamage = new StateDamage(directory.resolve("damaged-state"));
         this.logCipher = new LogCipher(resources.keys(), group);
         this.peers = new PeerDownloads(group, members, resources.peers());
         this.reconciler = new ExtentReconciler(
@@ -304,6 +306,7 @@ public final class Replica {
         try {
             opened = stateDirectory.open();
             store = opened;
+            stateDamage.set(false);
             lifecycle.finish(State.REPLACING_STATE);
             reconciler.stateReplaced();
         } finally {
@@ -449,14 +452,18 @@ public final class Replica {
         return isComplete ? ReplicaState.REPLICA_STATE_READY : ReplicaState.REPLICA_STATE_CATCHING_UP;
     }
 
-    /** Extents that have to be downloaded from other members. */
+    public StateDamage stateDamage() {
+        return stateDamage;
+    }
+
+    /** Extents that have to be downloaded from other members. A damaged state counts as one. */
     public long missingExtents() {
-        return reconciler.missing();
+        return reconciler.missing() + (stateDamage.isKnown() ? 1 : 0);
     }
 
     /** Those of the {@link #missingExtents} that are in use, and that the other members could not deliver. */
     public long unavailableExtents() {
-        return reconciler.unavailable();
+        return reconciler.unavailable() + (stateDamage.isKnown() ? 1 : 0);
     }
 
     /** Bytes that the replica has to store for its {@link #missingExtents}. */
@@ -466,7 +473,10 @@ public final class Replica {
 
     /** Explains in a clause why extents are missing. */
     public String describeMissing() {
-        return reconciler.describeMissing();
+        return stateDamage.isKnown()
+                ? "its state is damaged, and is rebuilt when all other members are healthy. Without those, delete the files that"
+                        + " `moorage fsck` names and run it again, or restore a backup"
+                : reconciler.describeMissing();
     }
 
     /** Returns the extents that cannot be downloaded, and about which their home groups have to be asked. */

@@ -60,8 +60,10 @@ public final class ReplicaData implements AutoCloseable {
     /**
      * Describes the extents that the state refers to and the files have lost; empty if there are none. To be called once, after
      * {@link #inspectState}. It reads the state only if a file or the index was incomplete; otherwise the first audit does that.
+     *
+     * @param wasStopped whether the replica was closed in order, so that its state has all deletions
      */
-    public synchronized String findLostExtents() throws IOException {
+    public synchronized String findLostExtents(boolean wasStopped) throws IOException {
         // One member of a striped group is no copy of its extents.
         if (state == null || ErasureCode.of(new GroupId(group)).isPresent()) {
             return "";
@@ -75,7 +77,8 @@ public final class ReplicaData implements AutoCloseable {
                 .forEach(file -> files.add(extentDirectory.relativize(file).toString()));
         if (Files.exists(lossRecord)) {
             files.addAll(Files.readAllLines(lossRecord));
-        } else if (files.isEmpty() && !opened.recovered().isIndexNew()) {
+        } else if ((files.isEmpty() && !opened.recovered().isIndexNew())
+                || (!wasStopped && opened.recovered().isIndexFormer())) {
             return "";
         }
         long lost = countLost(store, opened, !files.isEmpty());

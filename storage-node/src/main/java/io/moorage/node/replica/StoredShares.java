@@ -9,6 +9,7 @@ import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.NullMarked;
@@ -38,6 +39,9 @@ interface StoredShares {
 
     /** See {@link ExtentDownload#fromOwner}. */
     boolean downloadFromOwner(Share share, ExtentRef extent, ByteString group, String address) throws IOException;
+
+    /** See {@link ExtentDownload#patch}. */
+    boolean patch(Share share, ExtentRef extent, ByteString group, List<String> addresses) throws IOException;
 
     record OnDisk(ExtentStore extents, PeerClient peers) implements StoredShares {
         @Override
@@ -90,6 +94,12 @@ interface StoredShares {
         public boolean downloadFromOwner(Share share, ExtentRef extent, ByteString group, String address)
                 throws IOException {
             return new ExtentDownload(extents, peers, share, extent).fromOwner(group, address);
+        }
+
+        @Override
+        public boolean patch(Share share, ExtentRef extent, ByteString group, List<String> addresses)
+                throws IOException {
+            return new ExtentDownload(extents, peers, share, extent).patch(group, addresses);
         }
     }
 }

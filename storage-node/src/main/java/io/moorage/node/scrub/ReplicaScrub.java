@@ -70,7 +70,7 @@ final class ReplicaScrub {
 
     private boolean isBad(ExtentKey key, int length) {
         try {
-            replica.readExtent(key, 0, length, (bytes, crc) -> {});
+            replica.readExtent(key, 0, length, true, (bytes, crc) -> {});
             return false;
         } catch (ExtentException e) {
             // A missing extent was freed since it was listed.

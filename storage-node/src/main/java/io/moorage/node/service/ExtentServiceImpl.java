@@ -8,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import io.moorage.node.disk.DiskSpace;
 import io.moorage.node.extent.ExtentException;
 import io.moorage.node.extent.ExtentKey;
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.replica.DownloadPool;
 import io.moorage.node.replica.Replica;
@@ -226,9 +227,20 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
     @Override
     public void checkReferences(CheckReferencesRequest request, StreamObserver<CheckReferencesResponse> observer) {
         GrpcCalls.answer(executor, observer, () -> {
-            try (Replica.Reading reading = raft.replica(GrpcCalls.groupId(request.getGroupId()))
-                    .read(request.getMinVersion(), GrpcCalls.deadline(0))) {
-                return reading.view().checkReferences(request.getVolumeId());
+            Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
+            try (Replica.Reading reading = replica.read(request.getMinVersion(), GrpcCalls.deadline(0))) {
+                CheckReferencesResponse result = reading.view().checkReferences(request.getVolumeId());
+                if (result.getDamagedCount() > 0) {
+                    replica.stateDamage().set(true);
+                } else if (replica.stateDamage().isKnown()) {
+                    replica.stateDamage().recheck(reading.view());
+                }
+                return result;
+            } catch (StoreIoException e) {
+                replica.stateDamage().set(true);
+                return CheckReferencesResponse.newBuilder()
+                        .addFaults("its state is damaged, so the check has ended early: " + e.getMessage())
+                        .build();
             }
         });
     }

@@ -87,7 +87,8 @@ public final class KeptEntries {
             return Optional.empty();
         }
         if (family == Family.VERSIONS) {
-            return Optional.of(kept(Keys.keyOfEntry(head), ApplyContext.parseEntry(value), "a noncurrent version"));
+            return Optional.of(
+                    kept(Keys.keyOfEntry(head), ApplyContext.parseEntry(value), "the noncurrent version " + since));
         }
         HistoryRecord earlier = HistoryRecord.parse(value);
         return earlier.wasCurrent(since) && retained.includesAny(since, earlier.replacedAt())

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.store.CurrentEntries.HistoryRecord;
 import io.moorage.node.store.record.ExtentRecord;
 import io.moorage.node.store.record.Keys;
@@ -15,9 +16,12 @@ import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeUsage;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -34,6 +38,9 @@ final class ReferenceCheck {
     private final KeyValueReader reader;
     private final Volume volume;
     private final CheckReferencesResponse.Builder result = CheckReferencesResponse.newBuilder();
+    /** Inline extents that the disk does not give back. */
+    private final Set<ExtentId> damaged = new HashSet<>();
+
     private long logicalBytes;
     private long storedBytes;
     private long hiddenEntries;
@@ -54,6 +61,9 @@ final class ReferenceCheck {
             compareCounts(pass, passes);
         }
         forEachReference(this::checkBytes);
+        if (!damaged.isEmpty()) {
+            nameDamaged();
+        }
         forEachEntry((family, entry) -> countEntry(family, entry));
         compare("entries", usage.getEntries() + usage.getHiddenEntries(), result.getEntries());
         compare("hidden entries", usage.getHiddenEntries(), hiddenEntries);
@@ -177,9 +187,28 @@ final class ReferenceCheck {
     }
 
     private void checkBytes(Extent extent) {
-        if (extent.getInline() && record(Family.DATA, extent) == null) {
-            fault("an entry refers to inline bytes of version %d that are not there", extent.getIdHigh());
+        try {
+            if (extent.getInline() && record(Family.DATA, extent) == null) {
+                fault("an entry refers to inline bytes of version %d that are not there", extent.getIdHigh());
+            }
+        } catch (StoreIoException e) {
+            if (damaged.size() < MAX_FAULTS) {
+                damaged.add(new ExtentId(extent.getIdHigh(), extent.getIdLow()));
+            }
         }
+    }
+
+    private void nameDamaged() {
+        Set<String> keys = new LinkedHashSet<>();
+        forEachRecord((family, record, entry) -> {
+            if (keys.size() < MAX_FAULTS
+                    && ExtentPages.flat(reader, volume.getId(), entry).getExtentsList().stream()
+                            .anyMatch(
+                                    extent -> damaged.contains(new ExtentId(extent.getIdHigh(), extent.getIdLow())))) {
+                keys.add(Keys.keyOfEntry(family == Family.HEAD ? record : Keys.entryOfVersion(record)));
+            }
+        });
+        result.addAllDamaged(keys);
     }
 
     private byte[] record(Family family, Extent extent) {
@@ -218,8 +247,16 @@ final class ReferenceCheck {
         }
     }
 
+    private interface RecordVisitor {
+        void accept(Family family, byte[] record, Entry entry);
+    }
+
     /** Visits all records that refer to extents. */
     private void forEachEntry(BiConsumer<Family, Entry> visitor) {
+        forEachRecord((family, record, entry) -> visitor.accept(family, entry));
+    }
+
+    private void forEachRecord(RecordVisitor visitor) {
         hiddenEntries = 0;
         for (Family family : new Family[] {Family.HEAD, Family.VERSIONS, Family.HISTORY}) {
             try (Cursor cursor = reader.range(family, Keys.from(volume.getId()), Keys.to(volume.getId()))) {
@@ -231,6 +268,7 @@ final class ReferenceCheck {
                     if (!isNote) {
                         visitor.accept(
                                 family,
+                                cursor.key(),
                                 family == Family.HISTORY
                                         ? HistoryRecord.parse(cursor.value()).entry()
                                         : ApplyContext.parseEntry(cursor.value()));

@@ -538,6 +538,13 @@ public final class StoreView implements AutoCloseable {
         return result.build();
     }
 
+    /** Whether an entry of any volume has inline bytes that the disk does not give back. Reads all of them. */
+    public boolean hasDamagedContents() {
+        return volumes().stream()
+                .filter(volume -> !volume.hasCopying())
+                .anyMatch(volume -> new ReferenceCheck(view, volume).run().getDamagedCount() > 0);
+    }
+
     /** Finds extents that are in the wrong tier; see {@link TierPlan}. */
     public PlanTiersResponse planTiers(PlanTiersRequest request, long nowMs) {
         ListExtentsResponse page = extents(

@@ -165,6 +165,12 @@ final class ModelShares implements StoredShares {
         return serves(address, group, share.keyOf(MissingExtents.key(extent))) && receive(share, extent);
     }
 
+    /** Damage in this model is never limited to some blocks. */
+    @Override
+    public boolean patch(Share share, ExtentRef extent, ByteString id, List<String> addresses) {
+        return false;
+    }
+
     private boolean serves(String address, ModelGroup from, ExtentKey key) {
         ModelReplica replica =
                 address.isEmpty() ? null : cluster.node(address).replicas.get(from);

@@ -59,6 +59,12 @@ class VolumeRulesTest {
         }
     }
 
+    private static long directoryMarkers(List<Entry> versions) {
+        return versions.stream()
+                .filter(entry -> entry.getKey().endsWith("/") && entry.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER)
+                .count();
+    }
+
     /** Returns a hash of all results and of the state. */
     static long simulate(long seed, int format) {
         Random random = new Random(seed);
@@ -107,7 +113,8 @@ class VolumeRulesTest {
                         && (command.hasDeleteTree()
                                 || (command.hasDeleteVersion()
                                         && !result.getChange().hasEntry()));
-                assertThat(mayExceed || after.size() <= Math.max(QUOTA, before.size()))
+                long markers = command.hasRename() ? directoryMarkers(after) - directoryMarkers(before) : 0;
+                assertThat(mayExceed || after.size() - markers <= Math.max(QUOTA, before.size()))
                         .as("seed %d: %d records after %d and %s", seed, after.size(), before.size(), command)
                         .isTrue();
                 assertThat(after)
@@ -124,6 +131,11 @@ class VolumeRulesTest {
     @Property(seed = "1")
     void everyRecordCountsForTheQuotaAndEveryVersionIsLocked(@ForAll @LongRange(min = 1, max = 150) long seed) {
         simulate(seed, StoreFormat.NEWEST);
+    }
+
+    @Test
+    void aRenameMayLeaveAMarkerForTheDirectoryThatItEmpties() {
+        simulate(23328298000L, StoreFormat.NEWEST);
     }
 
     @Test

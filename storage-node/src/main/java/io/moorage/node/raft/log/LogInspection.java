@@ -193,9 +193,10 @@ public final class LogInspection {
         boolean isAccepted = accepted.remove(group);
         boolean isOnlyCopy = isOnlyCopy(group);
         ReplicaFiles files = new ReplicaFiles(directory, group, data);
-        String reason = files.findProblem(readEnd(group), isOnlyCopy);
+        long recordedEnd = readEnd(group);
+        String reason = files.findProblem(recordedEnd, isOnlyCopy);
         if (reason.isEmpty()) {
-            String lostExtents = isOnlyCopy && !isAccepted ? data.findLostExtents() : "";
+            String lostExtents = isOnlyCopy && !isAccepted ? data.findLostExtents(recordedEnd >= 0) : "";
             if (!lostExtents.isEmpty()) {
                 return Optional.of(ofOnlyCopy(lostExtents));
             }

@@ -221,13 +221,14 @@ public final class GroupMembership {
 
     /**
      * Stops a replica whose state is damaged, so that it is rebuilt from the other members. Does nothing unless all of them are
-     * healthy; a later scrub finds the damage again.
+     * healthy; the replica then remembers the damage, and this is called again.
      */
     public void stopDamaged(UUID group, String reason) throws IOException {
         LOG.error("group {}: the state of this replica is damaged: {}", group, reason);
         if (majority.areOthersHealthy(group, groups.status(group).members(), groups.nodeId())) {
             stopped.stopDamaged(group, reason);
         } else {
+            groups.replica(group).stateDamage().set(true);
             LOG.warn("group {}: the damaged replica stays in use, as not all other members are healthy", group);
         }
     }
