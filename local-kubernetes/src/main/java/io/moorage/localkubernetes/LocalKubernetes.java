@@ -19,6 +19,8 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
 
 /**
  * A Kubernetes for one machine: API server, storage and controllers in this process. Pods are run by the
@@ -28,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 public final class LocalKubernetes implements AutoCloseable {
     private final FileChannel lock;
     private final ResourceStore store;
+    private final long openedVersion;
     private final ControlLoop controllers;
     private final Path directory;
     private final ResourceRegistry resources;
@@ -41,12 +44,35 @@ public final class LocalKubernetes implements AutoCloseable {
         this.directory = directory;
         InstantSource clock = InstantSource.system();
         CompletableFuture<ResourceCatalog> catalog = CompletableFuture.supplyAsync(ResourceCatalog::load);
-        store = ResourceStore.open(home(directory).resolve("objects.log"));
+        store = ResourceStore.open(logFile(directory));
+        openedVersion = store.version();
         resources = new ResourceRegistry(store, catalog.join(), clock);
         new Bootstrap(resources).run();
         controllers = new ControlLoop(resources, directory.resolve("data"), pods, clock);
         api = new KubernetesApi(resources, clock);
         controllers.start();
+    }
+
+    /** Returns the file with all resources. */
+    public static Path logFile(Path directory) {
+        return home(directory).resolve("objects.log");
+    }
+
+    /** Returns the resource version that the file had when it was opened. */
+    public long openedVersion() {
+        return openedVersion;
+    }
+
+    /** Passes on the resource version of each resource of a type that is created from now on, once that is on the disk. */
+    public void onCreation(String resource, Executor executor, LongConsumer listener) {
+        store.listen(store.version(), change -> {
+            if (change.before() == null && change.key().resource().equals(resource)) {
+                executor.execute(() -> {
+                    store.force();
+                    listener.accept(change.version());
+                });
+            }
+        });
     }
 
     private static Path home(Path directory) {

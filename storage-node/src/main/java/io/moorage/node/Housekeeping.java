@@ -96,7 +96,7 @@ final class Housekeeping implements AutoCloseable {
         forPeers(500, "asking for the keys of locked replicas", raft.encrypted()::maintain);
         forPeers(1000, "downloading missing extents", () -> forEachReplica(Replica::repair));
         forPeers(SLOW_ROUND_MS, "freeing extents", this::freeExtents);
-        everyMillis(60_000, "rebuilding damaged states", () -> forEachReplica(this::rebuildIfDamaged));
+        forPeers(2000, "rebuilding damaged states", () -> forEachReplica(this::rebuildIfDamaged));
         everyMillis(60_000, "closing idle checkpoints", checkpoints::closeIdle);
         // Proposed by each group's leader, and applied by all its members.
         forCommands(200, "expiring leases", () -> forEachLedGroup(this::expireLeases));

@@ -47,6 +47,7 @@ class LostExtentFilesTest {
                 assertRefused(cluster, group, file.getFileName().toString());
             }
             Files.move(aside, file);
+            Files.copy(file, file.resolveSibling("0000000001 (copy).ext"));
             cluster.start(0);
             assertThat(get(volume, "large", CallOptions.DEFAULT)).isEqualTo(content(100_000));
 

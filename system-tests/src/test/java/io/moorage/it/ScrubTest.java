@@ -22,6 +22,7 @@ import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
+import io.moorage.protocol.v1.Role;
 import io.moorage.protocol.v1.ScrubInfo;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -37,6 +38,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -256,6 +258,32 @@ class ScrubTest {
                             && replica().getMembersCount() == 3);
         }
         assertThat(scrub().getBad()).isZero();
+    }
+
+    @Test
+    void aLeaderThatCannotReadASmallFileMakesWayForAnother() throws Exception {
+        cluster.stop(NODE);
+        Path blobs = largest(".blob");
+        DiskDamage.flipBit(blobs, Files.size(blobs) / 2);
+        cluster.start(NODE);
+        cluster.awaitReady("v");
+        await().atMost(LIMIT).ignoreExceptions().until(() -> {
+            cluster.client()
+                    .admin()
+                    .transferLeadership(volume.volume().group(), Optional.of(node().getId()), Duration.ofSeconds(5));
+            return replica().getRole() == Role.ROLE_LEADER;
+        });
+
+        for (int i = 0; i < 3; i++) {
+            assertThat(get(
+                            volume,
+                            "small-" + i,
+                            CallOptions.DEFAULT
+                                    .withConsistency(Consistency.CONSISTENCY_STRONG)
+                                    .withDeadline(LIMIT)))
+                    .isEqualTo(content(5000 + i));
+        }
+        assertThat(replica().getState()).isEqualTo(ReplicaState.REPLICA_STATE_DAMAGED);
     }
 
     @Test

@@ -130,6 +130,14 @@ class ServeIT {
                 .content()
                 .contains("\"name\":\"uploads\"")
                 .doesNotContain("\"name\":\"new\"");
+
+        Path resources = server.data.resolve("kubernetes/objects.log");
+        byte[] whole = Files.readAllBytes(resources);
+        Files.write(resources, new byte[0]);
+        assertThat(server.refusal()).contains("objects.log", "accept-loss");
+        Files.write(resources, whole);
+        Files.move(server.data.resolve("data/node"), server.data.resolve("aside"));
+        assertThat(server.refusal()).contains("the stored data is missing");
     }
 
     @Test

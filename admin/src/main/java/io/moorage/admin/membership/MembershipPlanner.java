@@ -483,7 +483,7 @@ public final class MembershipPlanner {
 
     /**
      * Chooses the node for a new replica: one without a leftover replica, then the one with the safest {@link Spread},
-     * then one that is prepared already, then the one with the fewest replicas.
+     * then one that is prepared already, then one with room to spare, then the one with the fewest replicas.
      */
     private Optional<NodeReport> nodeForReplica(GroupSnapshot group, ReplicaRoom room) {
         return candidates(group).stream()
@@ -492,6 +492,9 @@ public final class MembershipPlanner {
                         .thenComparing(node -> spreadWith(group, node))
                         // The empty replica that the previous step prepared would otherwise count as load of its node.
                         .thenComparing(node -> !isWaiting(group, idOf(node)))
+                        // Headers and padding add up to half to small extents.
+                        .thenComparing(
+                                node -> room.bytesOn(node) < group.description().getStoredBytes() * 3 / 2)
                         .thenComparingInt(node -> node.replicas().size())
                         .thenComparing(NodeReport::address));
     }

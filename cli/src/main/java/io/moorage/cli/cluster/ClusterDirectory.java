@@ -26,6 +26,7 @@ import java.util.Set;
  * ca.crt         CA of the StorageCluster
  * backup.key     password that encrypts backups; absent before the first one
  * kubernetes/    resources
+ * resource-floor least resource version that `moorage serve` accepts in them
  * config/        configuration files and Secrets of the pods
  * run/           pid files, marker files, and logs unless they have another directory
  * data/          volumes of the pods: what storage nodes store

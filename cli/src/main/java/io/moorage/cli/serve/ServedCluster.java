@@ -18,6 +18,7 @@ import io.moorage.cli.cluster.Supervisor;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.form.ClusterKeys;
+import io.moorage.crds.Moorage;
 import io.moorage.localkubernetes.LocalKubernetes;
 import io.moorage.mover.Mover;
 import io.moorage.node.StorageNode;
@@ -90,6 +91,7 @@ public final class ServedCluster {
     private final CompletableFuture<MoorageOperator> operator = new CompletableFuture<>();
     private final CompletableFuture<Mover> mover = new CompletableFuture<>();
     private final LocalKubernetes kubernetes;
+    private final DirectoryParts parts;
     private final DeclaredResources declared;
     private final Supplier<KubernetesClient> client;
     private final PartConfigs configs;
@@ -101,10 +103,13 @@ public final class ServedCluster {
         this.settings = settings;
         this.cluster = cluster;
         threads.execute(this::loadRocksDb);
+        parts = new DirectoryParts(settings.directory());
         kubernetes = LocalKubernetes.open(settings.directory(), (resources, claims, wakeUp) -> {
             secrets.complete(new SecretFiles(resources, cluster));
             return secrets.join();
         });
+        parts.checkResources(kubernetes.openedVersion());
+        kubernetes.onCreation("volumes." + Moorage.GROUP, threads, parts::raiseFloor);
         client = Suppliers.memoize(kubernetes::newClient);
         configs = new PartConfigs(settings, () -> client.get().getKubernetesSerialization());
         kubernetes.resources().restrict(new OneProcessLimits(configs));
@@ -158,6 +163,7 @@ public final class ServedCluster {
     private AccessKey start() throws InterruptedException {
         declared.apply();
         ObjectNode stored = declared.find("storageclusters", LocalCluster.NAME).orElseThrow();
+        parts.checkNode(stored);
         Map<String, String> nodeSettings = new HashMap<>();
         stored.at("/spec/config")
                 .properties()

@@ -14,13 +14,16 @@ public enum FailureDomain {
 
     /**
      * Returns the name of a node's domain; "" if it is not known. A node that does not know its machine has a disk of its own: in a local
-     * cluster, each directory stands for one.
+     * cluster, each directory stands for one. Nodes of a machine that do not know their disks may share one.
      */
     public String of(NodeInfo node) {
         return switch (this) {
             case ZONE -> node.getZone();
             case MACHINE -> node.getMachine();
-            case DISK -> node.getMachine().isEmpty() || node.getDiskId().isEmpty() ? node.getId() : node.getDiskId();
+            case DISK ->
+                node.getMachine().isEmpty()
+                        ? node.getId()
+                        : node.getDiskId().isEmpty() ? node.getMachine() : node.getDiskId();
         };
     }
 

@@ -32,6 +32,7 @@ class LossToleranceTest {
         "-11 -22 -33, 220, 110",
         "a11 b22 -33, 221, 110",
         "--1 --1 --1, 200, 100",
+        "a1- a1- b22, 111, 000",
         "a11 a12 b23 b34 c45, 432, 211"
     })
     void lossesAreCountedByDiskMachineAndZone(String nodes, String bytes, String names) {

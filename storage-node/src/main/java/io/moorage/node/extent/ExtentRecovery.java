@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +38,11 @@ import org.slf4j.LoggerFactory;
 final class ExtentRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(ExtentRecovery.class);
     private static final String SUSPECT_SUFFIX = ".suspect";
+
+    /** Other names, such as those of copies that a sync tool has made, are left alone. */
+    private static final Pattern FILE_NAME = Pattern.compile("\\d{1,18}\\.ext");
+
+    private static final Pattern VOLUME_NAME = Pattern.compile("[0-9a-f]{1,16}");
 
     private final Path directory;
     private final ExtentIndex index;
@@ -59,10 +65,13 @@ final class ExtentRecovery {
         Map<FileId, Long> seals = index.sealedFiles();
         List<Path> suspects = new ArrayList<>();
         for (Path volumeDirectory : SystemFiles.listOthers(directory.resolve("volumes"))) {
+            if (!VOLUME_NAME.matcher(volumeDirectory.getFileName().toString()).matches()) {
+                continue;
+            }
             long volume = Long.parseUnsignedLong(volumeDirectory.getFileName().toString(), 16);
             for (Path file : SystemFiles.listOthers(volumeDirectory)) {
                 String name = file.getFileName().toString();
-                if (!name.endsWith(".ext")) {
+                if (!FILE_NAME.matcher(name).matches()) {
                     continue;
                 }
                 long number = Long.parseLong(name.substring(0, name.length() - 4));

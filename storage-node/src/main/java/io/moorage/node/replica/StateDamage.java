@@ -36,6 +36,9 @@ public final class StateDamage {
             isKnown = isDamaged;
             try {
                 if (isDamaged) {
+                    LOG.error(
+                            "the state in {} is damaged; it stays in use until all other members are healthy",
+                            file.getParent());
                     DurableFiles.write(file, "");
                 } else {
                     Files.deleteIfExists(file);

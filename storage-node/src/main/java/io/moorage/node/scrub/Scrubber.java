@@ -208,6 +208,7 @@ public final class Scrubber implements AutoCloseable {
                 break;
             }
             if (piece.badState() != null) {
+                LOG.error("group {}: the scrub cannot read the state: {}", at.group(), piece.badState());
                 raft.membership().stopDamaged(at.group(), piece.badState());
             }
             int bad = piece.badExtents() + (piece.badState() == null ? 0 : 1);

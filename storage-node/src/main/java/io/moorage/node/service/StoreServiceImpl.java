@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.moorage.node.disk.DiskSpace;
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.rpc.CallException;
@@ -14,6 +15,7 @@ import io.moorage.node.store.ValuePages;
 import io.moorage.node.store.command.CommandValidator;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.CommandTraits;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AnswerBatch;
 import io.moorage.protocol.v1.Barrier;
@@ -369,6 +371,12 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
             replica.awaitIndex(index, deadline);
             try (Replica.Reading reading = replica.read(concern.getMinVersion(), deadline)) {
                 return body.apply(reading.view());
+            } catch (StoreIoException e) {
+                replica.stateDamage().set(true);
+                // Within seconds this replica stops, and another one answers.
+                throw raft.isOnlyMember(group)
+                        ? e
+                        : CallException.refused(ErrorCode.ERROR_CODE_UNAVAILABLE, Reasons.of(e));
             }
         };
         return switch (concern.getConsistency()) {

@@ -490,7 +490,7 @@ class ExtentStoreTest {
 
         open();
 
-        assertThat(store.recovered()).isEqualTo(new ExtentStore.Recovered(true, List.of()));
+        assertThat(store.recovered()).isEqualTo(new ExtentStore.Recovered(true, false, List.of()));
         assertThat(store.failure()).isEmpty();
         store.reclaim(true);
         assertThat(read(key, 0, 1000)).isEqualTo(data(1000, 1));

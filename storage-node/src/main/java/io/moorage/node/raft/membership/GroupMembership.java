@@ -224,12 +224,11 @@ public final class GroupMembership {
      * healthy; the replica then remembers the damage, and this is called again.
      */
     public void stopDamaged(UUID group, String reason) throws IOException {
-        LOG.error("group {}: the state of this replica is damaged: {}", group, reason);
         if (majority.areOthersHealthy(group, groups.status(group).members(), groups.nodeId())) {
+            LOG.error("group {}: the state of this replica is damaged, and will be rebuilt: {}", group, reason);
             stopped.stopDamaged(group, reason);
         } else {
             groups.replica(group).stateDamage().set(true);
-            LOG.warn("group {}: the damaged replica stays in use, as not all other members are healthy", group);
         }
     }
 
