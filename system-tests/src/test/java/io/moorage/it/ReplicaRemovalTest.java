@@ -88,6 +88,28 @@ class ReplicaRemovalTest {
     }
 
     @Test
+    void replicaThatHasMissedItsRemovalIsRemoved() throws Exception {
+        GroupId group = cluster.volume("v").volume().group();
+        cluster.awaitReady("v");
+        List<Member> members = cluster.replica(0, group).orElseThrow().getMembersList();
+        List<Member> others = members.subList(0, 2);
+        String address = admin.addresses().get(2);
+        assertUnsafe(address, group, others, "look again");
+        cluster.stop(2);
+        await().atMost(LIMIT)
+                .ignoreException(MoorageException.class)
+                .untilAsserted(() -> admin.reconfigure(group, Members.ids(members), others));
+        // It would learn of its removal in an election.
+        cluster.configure(2, "MOORAGE_RAFT_ELECTION_TIMEOUT", "60s");
+        cluster.start(2);
+
+        await().atMost(LIMIT)
+                .ignoreException(MoorageException.class)
+                .untilAsserted(() -> admin.removeGroup(address, group, others, false));
+        assertThat(files(2, group)).isEmpty();
+    }
+
+    @Test
     void leaderTransfersLeadershipBeforeItIsRemovedUnderLoad() throws Exception {
         VolumeStore volume = cluster.volume("v");
         GroupId group = volume.volume().group();

@@ -88,8 +88,11 @@ public final class Healer implements AutoCloseable {
             }
             for (MembershipStep step : plan) {
                 log(step.getClass().getSimpleName() + ", because " + step.reason());
-                if (!(step instanceof MembershipStep.Blocked)) {
+                try {
                     step.execute(client.admin());
+                } catch (MoorageException e) {
+                    // As in the operator, one group holds up no other.
+                    log("no change, because " + e.getMessage());
                 }
             }
         } catch (MoorageException e) {

@@ -6,6 +6,7 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.localkubernetes.LocalKubernetes;
 import io.moorage.node.disk.DurableFiles;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -84,7 +85,7 @@ final class DirectoryParts {
         try {
             DurableFiles.write(floorFile, version + "\n");
         } catch (IOException e) {
-            LoggerFactory.getLogger(DirectoryParts.class).warn("cannot write {}: {}", floorFile, e.toString());
+            LoggerFactory.getLogger(DirectoryParts.class).warn("cannot write {}: {}", floorFile, Reasons.of(e));
         }
     }
 }

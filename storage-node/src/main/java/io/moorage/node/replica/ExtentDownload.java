@@ -168,6 +168,10 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
         ErasureCode code = share.code();
         int length = share.bytesOf(extent);
         try (Output output = new Output()) {
+            // The extent's checksum cannot confirm single cells, so a whole shard is never made in this way.
+            if (code != null && !extents.contains(share.keyOf(MissingExtents.key(extent)))) {
+                return false;
+            }
             for (int at = 0; at < length; at += ErasureCode.CELL_BYTES) {
                 int bytes = Math.min(ErasureCode.CELL_BYTES, length - at);
                 if (copyOwnBlock(at, bytes, output)) {

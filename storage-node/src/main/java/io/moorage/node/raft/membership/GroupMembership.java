@@ -147,7 +147,7 @@ public final class GroupMembership {
     /**
      * Deletes this node's replica, running or stopped, with its data.
      *
-     * @param members the group's members as its leader reports them; needed for a stopped replica
+     * @param members the group's members as its leader reports them; needed for a stopped replica, or one that has missed its removal
      * @param ifEmpty remove the last member of an unused group, and so the group
      * @throws CallException UNSAFE if this node may be a voting member beside others, or the group is in use
      */
@@ -166,7 +166,11 @@ public final class GroupMembership {
         List<Member> current = groups.status(group).members();
         boolean isAlive = groups.division(group).getInfo().isAlive();
         if (isAlive && current.size() > 1 && contains(current, groups.nodeId())) {
-            throw unsafe("this node is a voting member of group " + group + "; remove it from the members first");
+            if (members.isEmpty() || contains(members, groups.nodeId())) {
+                throw unsafe("this node is a voting member of group " + group + "; remove it from the members first");
+            }
+            // A member that was removed while it was away may never learn of that.
+            majority.requireMajorityWithout(group, members, groups.nodeId());
         }
         LogFloors.forget(directory, group);
         RaftClientReply reply = client.removeGroup(group, true);
