@@ -805,9 +805,6 @@
     <profile>
       <!-- Runs the long fault drills and the tests of a local cluster, and no other test. -->
       <id>drills</id>
-      <properties>
-        <test.forks>2</test.forks>
-      </properties>
       <build>
         <plugins>
           <plugin>

@@ -137,7 +137,7 @@ class ServeIT {
         assertThat(server.refusal()).contains("objects.log", "accept-loss");
         Files.write(resources, whole);
         Files.move(server.data.resolve("data/node"), server.data.resolve("aside"));
-        assertThat(server.refusal()).contains("the stored data is missing");
+        assertThat(server.refusal("--bucket", "uploads:lock")).contains("the stored data is missing");
     }
 
     @Test
