@@ -92,7 +92,7 @@ paths:
     post:
       summary: Make the storage nodes read and verify all copies and shards of the next 128 MiB, so that a check knows of damaged ones
       parameters: [{name: startAfter, in: query, description: The next of the previous answer, schema: {type: string}}]
-      responses: {'200': {description: What was read, content: {application/json: {schema: {$ref: '#/components/schemas/CheckReportContents'}}}}, default: {$ref: '#/components/responses/Problem'}}
+      responses: {'200': {description: The bytes read and the damaged copies found, content: {application/json: {schema: {$ref: '#/components/schemas/CheckReportContents'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /storage/snapshot:
     post:
       summary: 'Create a snapshot of the same name in every volume, one after the other'

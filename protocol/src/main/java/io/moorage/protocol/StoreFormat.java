@@ -65,7 +65,7 @@ public final class StoreFormat {
     /** A mount notices that a file was replaced, and metadata goes with the bytes that it describes. */
     public static final int REPLACEMENT = 12;
 
-    /** The change feed reports versions that are removed for good. */
+    /** The change feed reports versions that are permanently deleted. */
     public static final int REMOVED_VERSIONS = 12;
 
     /** Hard links and exclusive mounts; mounts exchange names and share extents. */

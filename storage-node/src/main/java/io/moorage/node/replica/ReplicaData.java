@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state and the extents of a replica that is not open yet. The check before its start opens them, and the {@link Replica} takes them
- * over, so that each is opened once. Closing closes what was not taken. Thread-safe.
+ * over, so that each is opened once. {@link #close} closes the stores that no replica has taken. Thread-safe.
  */
 @NullMarked
 public final class ReplicaData implements AutoCloseable {

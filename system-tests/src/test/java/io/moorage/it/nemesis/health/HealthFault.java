@@ -100,7 +100,7 @@ enum HealthFault {
                 }
             }
         }
-        // Nobody can know of rot that nothing has read.
+        // A node detects rot only when it reads the data.
         cluster.scrub(nodes);
     }
 

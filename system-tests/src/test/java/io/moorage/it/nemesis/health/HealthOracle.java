@@ -8,10 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Compares what an administrator is told about a volume with what could be read afterwards. Pure. */
+/** Compares the health reports of a volume with the results of later reads. Pure. */
 final class HealthOracle {
     /**
-     * What an administrator is told about one volume.
+     * The health reports of one volume.
      *
      * @param alerts of the whole cluster
      */

@@ -81,7 +81,7 @@ record StoredFile(String volume, Kind kind, String key, int size, long version) 
             }
             return new Reading(this, Arrays.equals(bytes.toByteArray(), written) ? Outcome.CORRECT : Outcome.WRONG, "");
         } catch (MoorageException | IOException e) {
-            // What was delivered before the error must be right, too.
+            // The bytes before the error must be right, too.
             boolean isPrefix = Arrays.equals(bytes.toByteArray(), Arrays.copyOf(written, bytes.size()));
             return new Reading(this, isPrefix ? Outcome.FAILED : Outcome.WRONG, String.valueOf(e.getMessage()));
         }
