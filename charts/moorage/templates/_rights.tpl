@@ -74,3 +74,13 @@ In Kubernetes, a subject can grant only the permissions that it holds.
   resources: [storageclasses]
   verbs: [get, list, watch]
 {{- end -}}
+
+{{/* Permissions in the namespaces of claims: the operator warns the pods that take over the exclusive mount of a lost machine. */}}
+{{- define "moorage.claimRights" -}}
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [list]
+- apiGroups: [""]
+  resources: [events]
+  verbs: [get, create, patch]
+{{- end -}}

@@ -11,6 +11,8 @@ rules:
   {{- include "moorage.clusterRights" . | nindent 2 }}
   {{- if .Values.watchAllNamespaces }}
   {{- include "moorage.rights" . | nindent 2 }}
+  {{- else if (.Values.csi).enabled }}
+  {{- include "moorage.claimRights" . | nindent 2 }}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,6 +1,7 @@
 package io.moorage.mount.csi;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.moorage.crds.ClaimHolder;
 import io.moorage.crds.CommonTypes.DeletionPolicy;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.VolumeSpec;
@@ -28,7 +29,7 @@ record ClassParameters(String namespace, VolumeSpec spec, Optional<String> claim
     static final String OF_KUBERNETES = "csi.storage.k8s.io/";
 
     /** Also an attribute of a PersistentVolume, by which it reaches the machines. */
-    static final String EXCLUSIVE = "exclusive";
+    static final String EXCLUSIVE = ClaimHolder.EXCLUSIVE;
 
     private static final String CLUSTER = "cluster";
     private static final String NAMESPACE = "clusterNamespace";

@@ -1,5 +1,6 @@
 package io.moorage.mount.csi;
 
+import io.moorage.crds.ClaimHolder;
 import io.moorage.mount.control.ApiAccess;
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.csi.v1.NodePublishVolumeRequest;
@@ -64,9 +65,7 @@ final class PublishSettings {
                 readOnly,
                 /* kernelLocks= */ false,
                 /* allowOther= */ true,
-                isExclusive
-                        ? MountSettings.holderName("the pods of namespace " + namespace + " on machine " + machine)
-                        : "",
+                isExclusive ? new ClaimHolder(namespace, machine).name() : "",
                 Map.of(NAMESPACE, namespace));
     }
 

@@ -15,6 +15,7 @@ import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.CreateVolume;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Lease;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.MoveTree;
@@ -97,6 +98,22 @@ public final class GrpcVolumeOperations implements VolumeOperations {
                         source.group(),
                         Command.newBuilder().setVolumeId(source.id()).setStartClone(start))
                 .getVolume();
+    }
+
+    @Override
+    public List<Lease> exclusiveMounts(VolumeRef volume) {
+        return client.store(volume).mounts().exclusive().list();
+    }
+
+    @Override
+    public void endMount(VolumeRef volume, long lease) {
+        try {
+            client.store(volume).mounts().exclusive().end(lease);
+        } catch (MoorageException e) {
+            if (e.code() != ErrorCode.ERROR_CODE_NOT_FOUND) {
+                throw e;
+            }
+        }
     }
 
     @Override

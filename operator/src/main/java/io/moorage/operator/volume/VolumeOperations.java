@@ -6,6 +6,7 @@ import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Lease;
 import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.MoveTree;
 import io.moorage.protocol.v1.Pin;
@@ -71,4 +72,10 @@ public interface VolumeOperations {
 
     /** Releases a pin. Does nothing if the pin or its volume does not exist. */
     void release(GroupId group, long volume, String name);
+
+    /** The sessions of a volume's exclusive mounts. */
+    List<Lease> exclusiveMounts(VolumeRef volume);
+
+    /** Ends the session of an exclusive mount, as {@code moorage volume end-mount} does. Does nothing if it has ended. */
+    void endMount(VolumeRef volume, long lease);
 }

@@ -15,6 +15,7 @@ import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.IndexerResourceCache;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
 import io.javaoperatorsdk.operator.processing.retry.GradualRetry;
+import io.moorage.client.VolumeRef;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
@@ -34,6 +35,7 @@ import io.moorage.operator.common.RetryDelays;
 import io.moorage.operator.common.RetryDelays.NextRound;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.replication.VolumeSites;
+import io.moorage.protocol.v1.Consistency;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -77,6 +79,7 @@ public final class VolumeReconciler implements Reconciler<Volume> {
     private final SnapshotLifecycle snapshotLifecycle;
     private volatile IndexerResourceCache<Volume> cache;
     private volatile PersistentVolumes persistentVolumes;
+    private volatile OutOfServiceMachines outOfService;
     private final ClaimBinding claims;
     private final SizeAdmission sizes = new SizeAdmission(namespace -> cache.list(namespace));
     private final RetryDelays retryDelays = new RetryDelays();
@@ -104,8 +107,10 @@ public final class VolumeReconciler implements Reconciler<Volume> {
         cache = context.getPrimaryCache();
         persistentVolumes =
                 new PersistentVolumes(context.getClient(), id -> cache.get(id).isPresent());
+        outOfService = new OutOfServiceMachines(context.getClient());
         return List.of(
                 persistentVolumes,
+                outOfService,
                 new InformerEventSource<>(
                         InformerEventSourceConfiguration.from(StorageUser.class, Volume.class)
                                 .withName("users-of-claims")
@@ -155,6 +160,7 @@ public final class VolumeReconciler implements Reconciler<Volume> {
         if (context.isPrimaryResourceDeleted()) {
             retryDelays.forget(volume);
             sizes.forget(volume);
+            outOfService.forget(volume);
             statusWrittenByUid.remove(volume.getMetadata().getUid());
             restores.cancel(volume);
             sites.forget(volume);
@@ -226,13 +232,29 @@ public final class VolumeReconciler implements Reconciler<Volume> {
         if (assessment.volume().isPresent()) {
             status = sites.step(
                     volume, cluster.orElseThrow(), assessment.volume().get(), status);
+            Optional<Duration> failover = failOverClaims(volume, cluster.orElseThrow(), assessment, context);
             next = Collections.min(
-                    List.of(next, VolumeSites.refreshInterval(status).orElse(next)));
+                    List.of(next, VolumeSites.refreshInterval(status).orElse(next), failover.orElse(next)));
         } else {
             status = sites.suspend(volume, status, assessment.readiness());
         }
         recordChanges(volume, status);
         return write(volume, status, now).rescheduleAfter(next);
+    }
+
+    private Optional<Duration> failOverClaims(
+            Volume volume, StorageCluster cluster, VolumeAssessment assessment, Context<Volume> context) {
+        VolumeRef stored = new VolumeRef(
+                volume.getMetadata().getName(),
+                assessment.group().orElseThrow().id(),
+                assessment.volume().orElseThrow().getId(),
+                Consistency.CONSISTENCY_STRONG);
+        return new ClaimFailover(context.getClient(), outOfService, events)
+                .step(
+                        volume,
+                        persistentVolumes.of(volume).orElse(List.of()),
+                        stored,
+                        () -> catalogs.operations(cluster));
     }
 
     /** Writes a status in the middle of a round. */

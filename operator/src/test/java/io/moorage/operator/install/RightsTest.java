@@ -56,7 +56,7 @@ class RightsTest {
 
     @Test
     void noRuleUsesWildcards() throws IOException {
-        for (String name : List.of("moorage.rights", "moorage.clusterRights")) {
+        for (String name : List.of("moorage.rights", "moorage.clusterRights", "moorage.claimRights")) {
             assertThat(rules(name)).isNotEmpty().allSatisfy(rule -> {
                 assertThat(rule.getVerbs()).doesNotContainAnyElementsOf(TOO_MUCH);
                 assertThat(rule.getResources()).doesNotContain("*");

@@ -8,6 +8,7 @@ import io.moorage.operator.volume.VolumeOperations;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Lease;
 import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.MoveTree;
@@ -49,6 +50,7 @@ public final class FakeVolumeOperations implements VolumeOperations {
     private final Set<String> full = new TreeSet<>();
     private final Set<String> withdrawn = new TreeSet<>();
     private final Set<String> mounted = new TreeSet<>();
+    private final Map<Long, Lease> exclusiveMounts = new TreeMap<>();
     private long next = 4096;
     private int described;
     private int storeFormat;
@@ -62,6 +64,21 @@ public final class FakeVolumeOperations implements VolumeOperations {
         nodes.addAll(List.of(members));
         groups.put(id, new Group(List.of(members)));
         return id;
+    }
+
+    /** Adds or replaces a session, which all volumes then have. */
+    public synchronized void putExclusiveMount(Lease lease) {
+        exclusiveMounts.put(lease.getId(), lease);
+    }
+
+    @Override
+    public synchronized List<Lease> exclusiveMounts(VolumeRef volume) {
+        return List.copyOf(exclusiveMounts.values());
+    }
+
+    @Override
+    public synchronized void endMount(VolumeRef volume, long lease) {
+        exclusiveMounts.remove(lease);
     }
 
     public synchronized void dropGroup(GroupId id) {
