@@ -65,6 +65,8 @@ public final class VolumeMounts {
 
     private static final Logger LOG = LoggerFactory.getLogger(VolumeMounts.class);
 
+    private static final int MIN_BYTES_PER_EXTENT = 4096;
+
     /** The answer to a read. {@code bytes} has those of the range, from position 0, and needs no closing. */
     public record RangeRead(MountResponse response, EntryReader bytes) {}
 
@@ -208,7 +210,7 @@ public final class VolumeMounts {
     }
 
     /**
-     * Answers {@code read}. It takes no pin: extent files outlast a reader, and up to 4 MiB of inline bytes come with the answer. Reading
+     * Answers {@code read}, or a {@code lookup} with bytes. It takes no pin: extent files outlast a reader, and up to 4 MiB of inline bytes come with the answer. Reading
      * more inline bytes fails if they are overwritten meanwhile.
      */
     public RangeRead read(MountRequest call, ByteString holder) {
@@ -306,6 +308,20 @@ public final class VolumeMounts {
         if (failure.code() != ErrorCode.ERROR_CODE_CONFLICT && failure.code() != ErrorCode.ERROR_CODE_UPLOAD_EXPIRED) {
             return failure;
         }
+        if (Reasons.of(failure).contains(StoreLimits.AWAITS_COMPACTION)) {
+            Optional<FileCompaction.Plan> hopeless = writes.stream()
+                    .filter(MountRequest::hasWrite)
+                    .flatMap(call -> findNoRoom(call.getWrite()).stream())
+                    .findFirst();
+            if (hopeless.isPresent()) {
+                return new MoorageException(
+                        ErrorCode.ERROR_CODE_TOO_LARGE,
+                        "file " + hopeless.get().fileId() + " has "
+                                + hopeless.get().extents() + " of at most "
+                                + StoreLimits.MAX_EXTENTS + " extents, and they are too far apart to be joined;"
+                                + " write fewer scattered pieces, or use several files");
+            }
+        }
         writer.forgetSettings(volume.name());
         writes.forEach(call -> recent.forgetKeyName(volume, call.getWrite().getFileId()));
         // The next batch needs these names: an exclusive mount does not know of a key that a default encryption has
@@ -315,6 +331,14 @@ public final class VolumeMounts {
                 .forEach(call -> keyNameOf(call.getWrite().getFileId()));
         joiner.inBackground(() -> writes.forEach(call -> relieve(call.getWrite().getFileId())));
         return MoorageException.retryable(ErrorCode.ERROR_CODE_SLOW_DOWN, Reasons.of(failure), Duration.ofSeconds(1));
+    }
+
+    /** Returns the plan of a file that a write may take beyond its limit of extents, if no compaction can reduce them. */
+    private Optional<FileCompaction.Plan> findNoRoom(WriteCall write) {
+        // A range splits an extent, and its bytes may be cut into chunks.
+        long added = 2L * write.getRangesCount() + 1 + bytesOf(write) / MIN_BYTES_PER_EXTENT;
+        return Optional.of(compaction().plan(write.getFileId(), 0))
+                .filter(plan -> plan.runs().isEmpty() && plan.extents() + added > StoreLimits.MAX_EXTENTS);
     }
 
     static FilePart partOf(WriteCall write, String keyName) {

@@ -181,6 +181,28 @@ class MountsTest {
     }
 
     @Test
+    void aLookupBringsAllBytesOfASmallFileOrNone() throws Exception {
+        MountCalls mount = mountable("mount-lookup");
+        long root = mount.open();
+        byte[] stored = bytes(100_000);
+        assertStatus(rest.put(path("f"), stored), 201);
+        mount.create(root, "d", DIRECTORY);
+        MountRequest.Builder lookup = MountRequest.newBuilder();
+        lookup.getLookupBuilder()
+                .setName("f")
+                .setMaxBytes(stored.length)
+                .getDirectoryBuilder()
+                .setId(root);
+        assertThat(mount.ok(lookup, new byte[0]).bytes()).isEqualTo(stored);
+        lookup.getLookupBuilder().setMaxBytes(stored.length - 1);
+        assertThat(mount.ok(lookup, new byte[0]).bytes()).isEmpty();
+        lookup.getLookupBuilder().setName("d");
+        assertThat(mount.ok(lookup, new byte[0]).bytes()).isEmpty();
+        lookup.getLookupBuilder().setName("missing");
+        assertThat(mount.error(lookup)).isEqualTo(MountError.MOUNT_ERROR_NOT_FOUND);
+    }
+
+    @Test
     void aUserReachesOnlyItsDirectoryAndItsSessions() throws Exception {
         MountCalls alice = mountable("mount-rights");
         long secret = alice.create(alice.open(), "secret", FILE);

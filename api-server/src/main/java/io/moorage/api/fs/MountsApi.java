@@ -27,6 +27,7 @@ import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.RequestId;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -166,6 +167,8 @@ public final class MountsApi {
                     .of(exchange.authorizer().principal().name());
             if (request.hasRead()) {
                 read(mounts);
+            } else if (request.getLookup().getMaxBytes() != 0) {
+                lookUpWithBytes(mounts);
             } else if (request.hasPoll()) {
                 respond(
                         exchange,
@@ -195,6 +198,22 @@ public final class MountsApi {
             long length = range.response().getLength();
             OutputStream out = respond(exchange, range.response(), length);
             range.bytes().transferTo(0, length, out);
+            out.flush();
+        }
+
+        /** A file whose bytes cannot be read still has a name. Its reader gets the error. */
+        private void lookUpWithBytes(VolumeMounts mounts) throws IOException {
+            VolumeMounts.RangeRead range = mounts.read(request, holder());
+            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+            try {
+                range.bytes().transferTo(0, range.response().getLength(), bytes);
+            } catch (MoorageException | IOException e) {
+                bytes.reset();
+            }
+            MountResponse response =
+                    range.response().toBuilder().setLength(bytes.size()).build();
+            OutputStream out = respond(exchange, response, bytes.size());
+            bytes.writeTo(out);
             out.flush();
         }
 

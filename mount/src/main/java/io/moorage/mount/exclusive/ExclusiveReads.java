@@ -215,7 +215,7 @@ final class ExclusiveReads implements Listings.Source {
     }
 
     @Override
-    public @Nullable Shown confirm(long directoryId, String name, Stat listed, int keyHash, long askedAt) {
+    public @Nullable Shown confirm(long directoryId, String name, Stat listed, String key, long askedAt) {
         synchronized (sender) {
             Node directory = cache.peek(directoryId);
             DirectoryNames.Name known = directory == null ? null : directory.names.get(name);

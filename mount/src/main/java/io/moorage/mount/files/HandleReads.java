@@ -1,5 +1,6 @@
 package io.moorage.mount.files;
 
+import com.google.protobuf.ByteString;
 import io.moorage.mount.budget.BufferPool;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.Waiter;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class HandleReads {
     /** The call that checks a file at its opening also brings its bytes, if it is this small. */
-    private static final int SMALL_FILE_BYTES = 128 * 1024;
+    static final int SMALL_FILE_BYTES = 128 * 1024;
 
     private final MountContext mount;
     private final Inodes inodes;
@@ -94,6 +95,19 @@ final class HandleReads {
                 pool.give(buffer);
             }
         });
+    }
+
+    /** As {@link #read}, from a copy of the whole file. */
+    void readCopy(Waiter waiter, ByteString copy, long offset, int length, Consumer<List<ByteBuffer>> reply) {
+        BufferPool pool = mount.budget().replies();
+        ByteBuffer buffer = pool.take(waiter);
+        try {
+            copy.substring((int) Math.min(offset, copy.size()), (int) Math.min(offset + length, copy.size()))
+                    .copyTo(buffer);
+            reply.accept(List.of(buffer.flip()));
+        } finally {
+            pool.give(buffer);
+        }
     }
 
     private ReadAhead.Source sourceOf(Inode inode) {

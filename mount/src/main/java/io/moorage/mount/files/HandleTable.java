@@ -68,13 +68,13 @@ final class HandleTable {
         this.inodes = inodes;
         this.slots = new SlotFile(mount.directory().resolve("handles"), 5 * Long.BYTES, CAPACITY);
         for (int slot : slots.usedSlots()) {
-            load(slot).inode.mayBeKept();
+            load(slot).inode.usage.mayBeKept();
         }
     }
 
     private Handle load(int slot) {
         Inode inode = inodes.pin(slots.get(slot, FILE_ID));
-        inode.countOpens(1);
+        inode.usage.countOpens(1);
         boolean writable = (slots.get(slot, FLAGS) & WRITABLE) != 0;
         Handle handle = new Handle(slots.key(slot), inode, writable, new ReadAhead(budget.segments(), budget.clock()));
         handles.put(handle.number, handle);
@@ -128,7 +128,7 @@ final class HandleTable {
         if (handles.remove(handle.number) != null) {
             slots.free(handle.slot());
             handle.readAhead.clear();
-            handle.inode.countOpens(-1);
+            handle.inode.usage.countOpens(-1);
             inodes.unpin(handle.inode);
             budget.openFiles().decrementAndGet();
         }

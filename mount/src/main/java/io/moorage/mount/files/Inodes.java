@@ -50,7 +50,7 @@ final class Inodes implements Closeable {
         long namedAt = mount.counters().get(Value.NAMED_AT);
         long now = mount.clock().nanos();
         this.inheritedNamesUntil =
-                namedAt == 0 || mount.isImmutable() ? now : Math.min(namedAt, now) + Inode.NAME_LIFETIME_NANOS;
+                namedAt == 0 || mount.isImmutable() ? now : Math.min(namedAt, now) + KernelNames.LIFETIME_NANOS;
         this.keys = mount.isImmutable() ? new KeyTable(mount.directory().resolve("keys")) : null;
         if (keys != null) {
             keys.put(mount.facts().rootId(), mount.settings().directory());
@@ -197,17 +197,45 @@ final class Inodes implements Closeable {
     }
 
     /** Caches a directory entry that the daemon sends to the kernel. */
-    void name(long directory, String name, Inode inode, int keyHash, long askedAt) {
+    void name(long directory, String name, Inode inode, String key, long askedAt) {
         noteNaming();
-        inode.named(keyHash, new Inode.Name(directory, name));
-        cache.names.put(
-                new MetadataCache.NameKey(token, directory, name), new MetadataCache.Named(inode.id(), askedAt));
+        inode.names.named(
+                new KernelNames.Name(directory, name), key, inode.stat().otherNames() > 0);
+        remember(directory, name, inode, askedAt);
     }
 
-    /** See {@link Inode#namedAgain}. */
-    boolean nameAgain(Inode inode, Inode.Name name) {
+    /** As {@link #name}, for a contended name, which the kernel may not cache. */
+    void nameOnce(long directory, String name, Inode inode, long askedAt) {
+        inode.names.lookedUp(new KernelNames.Name(directory, name));
+        remember(directory, name, inode, askedAt);
+    }
+
+    /** A late answer must not displace a newer one: a rename would not keep the open file that it replaces. */
+    private void remember(long directory, String name, Inode inode, long askedAt) {
+        cache.names
+                .asMap()
+                .merge(
+                        new MetadataCache.NameKey(token, directory, name),
+                        new MetadataCache.Named(inode.id(), askedAt),
+                        (known, seen) -> known.askedAt() > seen.askedAt() ? known : seen);
+    }
+
+    void keepCopy(MetadataCache.Copy copy) {
+        cache.copies.put(new MetadataCache.FileKey(token, copy.file().getPosix().getFileId()), copy);
+    }
+
+    void dropCopy(long id) {
+        cache.copies.invalidate(new MetadataCache.FileKey(token, id));
+    }
+
+    MetadataCache.@Nullable Copy copyOf(long id) {
+        return cache.copies.getIfPresent(new MetadataCache.FileKey(token, id));
+    }
+
+    /** See {@link KernelNames#namedAgain}. */
+    boolean nameAgain(Inode inode, KernelNames.Name name) {
         noteNaming();
-        return inode.namedAgain(name);
+        return inode.names.namedAgain(name);
     }
 
     private void noteNaming() {
@@ -215,11 +243,11 @@ final class Inodes implements Closeable {
     }
 
     /** Returns how long the kernel may still know a file by another name, in milliseconds. */
-    long otherNameLastsMs(Inode inode, Inode.Name name) {
+    long otherNameLastsMs(Inode inode, KernelNames.Name name) {
         long inherited = inheritedNamesUntil - mount.clock().nanos();
-        return inherited > 0 && !inode.hasName()
+        return inherited > 0 && !inode.names.isKnown()
                 ? TimeUnit.NANOSECONDS.toMillis(inherited) + 1
-                : inode.otherNameLastsMs(name);
+                : inode.names.otherNameLastsMs(name);
     }
 
     void nameAbsent(long directory, String name) {

@@ -2,8 +2,10 @@ package io.moorage.mount.files;
 
 import com.google.protobuf.ByteString;
 import io.moorage.mount.files.MountedTree.Shown;
+import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.Waiter;
+import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.MountedFile;
 import java.io.IOException;
@@ -14,6 +16,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe; the kernel sends the calls for one open directory one at a time.
  *
  * <p>The header has the end of the last whole page, and the cursor of the next. It is written after the page.
+ *
+ * <p>If the disk has no room for a page, the listing continues with one page at a time in memory. It then cannot go back to an earlier
+ * one of these pages, nor continue under the next daemon: both fail with ENOSPC.
  */
 @NullMarked
 public final class Listings {
@@ -33,7 +42,13 @@ public final class Listings {
 
     private static final int READ_BYTES = 32 * 1024;
 
-    /** Of a record before its name: the time of the call, the hash of the key, the attributes, the length of the name. */
+    /** Marks the offsets of names that are not in the file. */
+    private static final long IN_MEMORY = 1L << 40;
+
+    /** For all open directories of a mount. A page has about 50 KiB. */
+    private static final long MAX_BYTES_IN_MEMORY = 8 << 20;
+
+    /** Of a record before its name: the time of the call, four unused bytes, the attributes, the length of the name. */
     private static final int RECORD_BYTES = Long.BYTES + Integer.BYTES + Stat.ENCODED_BYTES + Short.BYTES;
 
     /** Takes names until it is full. */
@@ -51,65 +66,164 @@ public final class Listings {
 
         /** Returns the attributes with which the kernel may cache a name that was listed at a time; null if it has to look it up. */
         @Nullable
-        Shown confirm(long directory, String name, Stat listed, int keyHash, long askedAt);
+        Shown confirm(long directory, String name, Stat listed, String key, long askedAt);
+    }
+
+    /**
+     * The page that an open directory has fetched last.
+     *
+     * @param directoryKey of the directory at that time
+     * @param start the position of its first record
+     * @param records null if they are in the file
+     * @param next the cursor of the following page; empty after the last one
+     */
+    private record Page(
+            long askedAt,
+            String directoryKey,
+            long start,
+            @Nullable ByteString records,
+            String next) {
+        int bytesInMemory() {
+            return records == null ? 0 : records.size();
+        }
+
+        long end() {
+            return start + bytesInMemory();
+        }
+
+        Page inFile() {
+            return new Page(askedAt, directoryKey, start, null, next);
+        }
     }
 
     private final MountClock clock;
     private final Source source;
     private final Path directory;
 
+    /** By handle. */
+    private final Map<Long, Page> lastPages = new ConcurrentHashMap<>();
+
+    private final AtomicLong bytesInMemory = new AtomicLong();
+
     public Listings(MountContext mount, Source source) throws IOException {
-        this.clock = mount.clock();
+        this(mount.clock(), Files.createDirectories(mount.directory().resolve("listings")), source);
+    }
+
+    Listings(MountClock clock, Path directory, Source source) {
+        this.clock = clock;
         this.source = source;
-        this.directory = Files.createDirectories(mount.directory().resolve("listings"));
+        this.directory = directory;
     }
 
     /** Forgets a listing, when its directory is closed or rewound. */
     public void forget(long handle) throws IOException {
-        Files.deleteIfExists(directory.resolve(Long.toString(handle)));
+        bytesInMemory.addAndGet(-bytesOf(lastPages.remove(handle)));
+        Files.deleteIfExists(fileOf(handle));
+    }
+
+    private Path fileOf(long handle) {
+        return directory.resolve(Long.toString(handle));
+    }
+
+    private static int bytesOf(@Nullable Page page) {
+        return page == null ? 0 : page.bytesInMemory();
     }
 
     /** Passes on names from an offset. It passes none only at the end. */
     public void read(Waiter waiter, long directoryId, long handle, long offset, Sink sink) throws IOException {
-        try (FileChannel file = FileChannel.open(
-                directory.resolve(Long.toString(handle)),
-                StandardOpenOption.CREATE,
-                StandardOpenOption.READ,
-                StandardOpenOption.WRITE)) {
+        long position = offset & ~IN_MEMORY;
+        Page page = lastPages.get(handle);
+        if (page == null || page.records() == null || position < page.start()) {
+            if (position != offset) {
+                throw new Errno(Errno.ENOSPC, "the state directory had no room for this listing; rewind the directory");
+            }
+            page = readFile(waiter, directoryId, handle, position, sink);
+        }
+        if (page == null) {
+            return;
+        }
+        while (position >= page.end() && !page.next().isEmpty()) {
+            page = keep(handle, fetch(waiter, directoryId, page.next(), page.end()));
+        }
+        ByteBuffer records = Objects.requireNonNull(page.records()).asReadOnlyByteBuffer();
+        records.position((int) Math.min(position - page.start(), records.limit()));
+        pass(directoryId, page, records.slice(), position | IN_MEMORY, sink);
+    }
+
+    /** Passes on names from the file, and returns null. If the file has no room for a page, it passes none and returns that page. */
+    private @Nullable Page readFile(Waiter waiter, long directoryId, long handle, long offset, Sink sink)
+            throws IOException {
+        FileChannel opened;
+        try {
+            opened = FileChannel.open(
+                    fileOf(handle), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        } catch (IOException e) {
+            if (offset != FIRST_OFFSET) {
+                throw e;
+            }
+            return keep(handle, fetch(waiter, directoryId, "", FIRST_OFFSET));
+        }
+        try (FileChannel file = opened) {
             ByteBuffer header = ByteBuffer.allocate((int) FIRST_OFFSET);
             file.read(header, 0);
             while (header.getLong(0) == 0 || (offset >= header.getLong(0) && header.getInt(8) > 0)) {
-                fetchPage(waiter, directoryId, file, header);
+                String after =
+                        ByteString.copyFrom(header.slice(12, header.getInt(8))).toStringUtf8();
+                Page page = fetch(waiter, directoryId, after, Math.max(header.getLong(0), FIRST_OFFSET));
+                if (!append(file, header, page)) {
+                    return keep(handle, page);
+                }
+                keep(handle, page.inFile());
             }
             ByteBuffer records =
                     ByteBuffer.allocate((int) Math.max(0, Math.min(READ_BYTES, header.getLong(0) - offset)));
             file.read(records, offset);
-            pass(directoryId, records.flip(), offset, sink);
+            pass(directoryId, lastPages.get(handle), records.flip(), offset, sink);
+            return null;
         }
     }
 
-    private void fetchPage(Waiter waiter, long directoryId, FileChannel file, ByteBuffer header) throws IOException {
-        String after = ByteString.copyFrom(header.slice(12, header.getInt(8))).toStringUtf8();
-        long position = Math.max(header.getLong(0), FIRST_OFFSET);
-        long askedAt = clock.nanos();
-        MountResponse response = source.page(waiter, directoryId, after);
-        ByteBuffer page = encode(response.getFilesList(), askedAt);
-        header.clear().putLong(position + page.remaining());
-        header.putInt(response.getNextBytes().size())
-                .put(response.getNextBytes().toByteArray());
-        write(file, page, position);
-        write(file, header.slice(0, header.position()), 0);
+    private Page keep(long handle, Page page) {
+        long growth = page.bytesInMemory() - bytesOf(lastPages.get(handle));
+        if (bytesInMemory.addAndGet(growth) > MAX_BYTES_IN_MEMORY && growth > 0) {
+            bytesInMemory.addAndGet(-growth);
+            throw new Errno(Errno.ENOSPC, "the state directory is full, and too many directories are open; close some");
+        }
+        lastPages.put(handle, page);
+        return page;
     }
 
-    private static ByteBuffer encode(List<MountedFile> files, long askedAt) {
+    private Page fetch(Waiter waiter, long directoryId, String after, long start) {
+        long askedAt = clock.nanos();
+        MountResponse response = source.page(waiter, directoryId, after);
+        String directoryKey = response.getFilesCount() == 0
+                ? ""
+                : TreePaths.parent(response.getFiles(0).getKey());
+        return new Page(askedAt, directoryKey, start, encode(response.getFilesList(), askedAt), response.getNext());
+    }
+
+    /** Returns false if the file has not taken the page. */
+    private static boolean append(FileChannel file, ByteBuffer header, Page page) {
+        byte[] next = page.next().getBytes(StandardCharsets.UTF_8);
+        header.clear().putLong(page.end()).putInt(next.length).put(next);
+        try {
+            write(file, Objects.requireNonNull(page.records()).asReadOnlyByteBuffer(), page.start());
+            write(file, header.slice(0, header.position()), 0);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static ByteString encode(List<MountedFile> files, long askedAt) {
         ByteBuffer page = ByteBuffer.allocate(files.stream()
                 .mapToInt(file -> RECORD_BYTES + file.getNameBytes().size())
                 .sum());
         for (MountedFile file : files) {
-            Stat.of(file).encode(page.putLong(askedAt).putInt(file.getKey().hashCode()));
+            Stat.of(file).encode(page.putLong(askedAt).putInt(0));
             file.getNameBytes().copyTo(page.putShort((short) file.getNameBytes().size()));
         }
-        return page.flip();
+        return ByteString.copyFrom(page.flip());
     }
 
     private static void write(FileChannel file, ByteBuffer bytes, long position) throws IOException {
@@ -118,19 +232,24 @@ public final class Listings {
         }
     }
 
-    private void pass(long directoryId, ByteBuffer records, long offset, Sink sink) {
+    /** Only the names of the last page have known keys. The kernel looks the others up. */
+    private void pass(long directoryId, @Nullable Page last, ByteBuffer records, long offset, Sink sink) {
         while (records.remaining() >= RECORD_BYTES) {
             long askedAt = records.getLong();
-            int keyHash = records.getInt();
+            records.position(records.position() + Integer.BYTES);
             Stat stat = Stat.decode(records);
             byte[] name = new byte[Short.toUnsignedInt(records.getShort())];
             if (records.remaining() < name.length || !sink.hasRoomFor(name)) {
                 return;
             }
             records.get(name);
-            String text = new String(name, StandardCharsets.UTF_8);
-            sink.add(
-                    name, stat, source.confirm(directoryId, text, stat, keyHash, askedAt), offset + records.position());
+            Shown present = null;
+            if (last != null && last.askedAt() == askedAt) {
+                String text = new String(name, StandardCharsets.UTF_8);
+                String key = last.directoryKey() + text + (stat.type() == Stat.DIRECTORY ? "/" : "");
+                present = source.confirm(directoryId, text, stat, key, askedAt);
+            }
+            sink.add(name, stat, present, offset + records.position());
         }
     }
 }

@@ -15,12 +15,19 @@ final class SharedListings implements Listings.Source {
     private final MountContext mount;
     private final Inodes inodes;
     private final Freshness freshness;
+    private final ContendedNames contended;
     private final Function<Inode, Shown> show;
 
-    SharedListings(MountContext mount, Inodes inodes, Freshness freshness, Function<Inode, Shown> show) {
+    SharedListings(
+            MountContext mount,
+            Inodes inodes,
+            Freshness freshness,
+            ContendedNames contended,
+            Function<Inode, Shown> show) {
         this.mount = mount;
         this.inodes = inodes;
         this.freshness = freshness;
+        this.contended = contended;
         this.show = show;
     }
 
@@ -37,14 +44,15 @@ final class SharedListings implements Listings.Source {
     }
 
     @Override
-    public @Nullable Shown confirm(long directory, String name, Stat listed, int keyHash, long askedAt) {
-        if (!freshness.isFresh(Freshness.ofFile(listed.id()), askedAt)
+    public @Nullable Shown confirm(long directory, String name, Stat listed, String key, long askedAt) {
+        if (contended.contains(name)
+                || !freshness.isFresh(Freshness.ofFile(listed.id()), askedAt)
                 || !freshness.isFresh(Freshness.ofName(directory, name), askedAt)
-                || inodes.otherNameLastsMs(inodes.get(listed.id()), new Inode.Name(directory, name)) > 0) {
+                || inodes.otherNameLastsMs(inodes.get(listed.id()), new KernelNames.Name(directory, name)) > 0) {
             return null;
         }
         Inode inode = inodes.observe(listed, askedAt);
-        inodes.name(directory, name, inode, keyHash, askedAt);
+        inodes.name(directory, name, inode, key, askedAt);
         return show.apply(inode);
     }
 }

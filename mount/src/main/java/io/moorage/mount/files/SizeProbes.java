@@ -97,8 +97,8 @@ final class SizeProbes {
 
     /** Whether that lookup found the file where it is now. If not, it has been renamed since, and the kernel has its former name. */
     boolean wasLookedUpAs(Inode inode, String key) {
-        int hash = mount.counters().retriedKey(bitNumberOf(inode));
-        return hash == 0 || hash == key.hashCode();
+        long digest = mount.counters().retriedKey(bitNumberOf(inode));
+        return digest == KernelNames.NO_KEY || digest == KernelNames.digest(key);
     }
 
     /** Must come before the reply to a lookup. */
@@ -109,7 +109,7 @@ final class SizeProbes {
             }
             if (inode.stat().type() == Stat.REGULAR && !mount.isImmutable()) {
                 probe(inode, retryUntil);
-                mount.counters().setRetriedKey(bitNumberOf(inode), inode.keyHash());
+                mount.counters().setRetriedKey(bitNumberOf(inode), inode.names.cachedKeyDigest());
                 updateRetried(bitOf(inode), 0);
             }
         }

@@ -2,7 +2,9 @@ package io.moorage.mount.files;
 
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.MountedFile;
+import io.moorage.protocol.v1.PosixChange;
 import io.moorage.protocol.v1.PosixFields;
+import io.moorage.protocol.v1.WriteCallOrBuilder;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import org.jspecify.annotations.NullMarked;
@@ -95,6 +97,27 @@ public record Stat(
                 nanos,
                 seconds,
                 nanos,
+                unlinked,
+                otherNames,
+                hasExtendedAttributes);
+    }
+
+    /** Returns the file as it is after a call that has no bytes. */
+    Stat changedBy(WriteCallOrBuilder call) {
+        PosixChange fields = call.getFields();
+        long newSize = call.hasTruncateTo() ? call.getTruncateTo() : size;
+        return new Stat(
+                id,
+                version,
+                newSize,
+                Math.min(allocatedBytes, newSize),
+                fields.hasPermissions() ? type() | fields.getPermissions() : mode,
+                fields.hasUid() ? fields.getUid() : uid,
+                fields.hasGid() ? fields.getGid() : gid,
+                fields.hasModified() ? fields.getModified().getSeconds() : modifiedSeconds,
+                fields.hasModified() ? fields.getModified().getNanos() : modifiedNanos,
+                changedSeconds,
+                changedNanos,
                 unlinked,
                 otherNames,
                 hasExtendedAttributes);

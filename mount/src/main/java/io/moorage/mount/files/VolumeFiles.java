@@ -2,6 +2,7 @@ package io.moorage.mount.files;
 
 import com.google.protobuf.ByteString;
 import io.moorage.mount.files.MountedTree.Shown;
+import io.moorage.mount.files.ReplacedFiles.Reference;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.RemoteErrors;
 import io.moorage.mount.remote.Waiter;
@@ -13,7 +14,6 @@ import io.moorage.protocol.v1.ExtendedAttribute;
 import io.moorage.protocol.v1.FileTimestamp;
 import io.moorage.protocol.v1.LinkCall;
 import io.moorage.protocol.v1.MountRequest;
-import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.MoveCall;
 import io.moorage.protocol.v1.RangeLock;
 import io.moorage.protocol.v1.SeekCall;
@@ -24,7 +24,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -46,7 +45,10 @@ public final class VolumeFiles implements MountedTree {
     private final HandleReads reads;
     private final FileLocks locks;
     private final FileChanges changes;
+
     private final Namespace namespace;
+    private final ReplacedFiles replaced;
+    private final OpenChecks openChecks;
     private final Listings listings;
     private final FeedFollower feed;
 
@@ -62,8 +64,12 @@ public final class VolumeFiles implements MountedTree {
         reads = new HandleReads(mount, inodes, writeBack);
         locks = new FileLocks(mount, inodes, openFiles, writeBack, background);
         changes = new FileChanges(mount.clock(), inodes, openFiles, writeBack);
-        namespace = new Namespace(mount, inodes, freshness, openFiles, background);
-        listings = new Listings(mount, new SharedListings(mount, inodes, freshness, inode -> show(inode, false)));
+        ContendedNames contended = new ContendedNames(mount);
+        namespace = new Namespace(mount, inodes, freshness, openFiles, contended, background);
+        replaced = new ReplacedFiles(mount.clock(), inodes, namespace, contended);
+        openChecks = new OpenChecks(namespace, reads, probes, replaced, contended);
+        listings = new Listings(
+                mount, new SharedListings(mount, inodes, freshness, contended, inode -> show(inode, false)));
         feed = new FeedFollower(mount, freshness, inodes);
         mount.lease().onLoss(() -> {
             locks.loseAll();
@@ -81,6 +87,7 @@ public final class VolumeFiles implements MountedTree {
             feed.tick();
         }
         writeBack.tick();
+        namespace.tick();
         locks.tick();
         openFiles.all().forEach(handle -> handle.readAhead.clearIfIdle());
     }
@@ -123,9 +130,15 @@ public final class VolumeFiles implements MountedTree {
 
     @Override
     public Shown change(Caller caller, long handle, WriteCall.Builder call, boolean dropsPrivileges) {
-        Inode inode = call.hasTruncateTo() && handle != NO_HANDLE
-                ? changes.truncate(caller, handle, call, dropsPrivileges)
-                : changes.apply(caller, call, dropsPrivileges);
+        Inode named = inodes.get(call.getFileId());
+        Inode inode = replaced.call(
+                caller,
+                named,
+                Reference.PATH,
+                () -> call.hasTruncateTo() && handle != NO_HANDLE
+                        ? changes.truncate(caller, handle, call, dropsPrivileges)
+                        : changes.apply(caller, call, dropsPrivileges),
+                () -> replaced.change(named, call));
         Shown shown = show(inode, false);
         inode.kernelSize.set(shown.stat().size());
         return shown;
@@ -164,10 +177,19 @@ public final class VolumeFiles implements MountedTree {
                 .getLength();
     }
 
-    /** A FIFO or a working directory that this mount has removed keeps its last attributes. */
     @Override
     public Shown stat(Waiter waiter, long fileId, boolean toReader) {
         Inode inode = inodes.get(fileId);
+        return replaced.call(
+                waiter,
+                inode,
+                toReader ? Reference.DESCRIPTOR : Reference.EITHER,
+                () -> presentStat(waiter, inode, toReader),
+                () -> show(inode, toReader));
+    }
+
+    /** A FIFO or a working directory that this mount has removed keeps its last attributes. */
+    private Shown presentStat(Waiter waiter, Inode inode, boolean toReader) {
         try {
             boolean isRefreshed =
                     !toReader && probes.refresh(waiter, inode, mount.clock().nanos());
@@ -177,7 +199,7 @@ public final class VolumeFiles implements MountedTree {
             return show(inode, toReader);
         } catch (Errno e) {
             Stat last = inode.statIfKnown();
-            if (e.number() == Errno.ESTALE && last != null && inode.wasRemovedHere() && !inode.isOpen()) {
+            if (e.number() == Errno.ESTALE && last != null && inode.usage.isAbandoned()) {
                 return new Shown(last.with(last.modifiedNanos(), true), false, false);
             }
             throw e;
@@ -186,15 +208,27 @@ public final class VolumeFiles implements MountedTree {
 
     @Override
     public ByteString readLink(Waiter waiter, long fileId) {
-        return inodes.ask(waiter, inodes.get(fileId)).getLinkTarget();
+        Inode inode = inodes.get(fileId);
+        return replaced.call(
+                waiter,
+                inode,
+                Reference.PATH,
+                () -> inodes.ask(waiter, inode).getLinkTarget(),
+                () -> replaced.linkTarget(inode));
     }
 
     @Override
     public List<ExtendedAttribute> extendedAttributes(Waiter waiter, long fileId) {
         Inode inode = inodes.get(fileId);
-        return inodes.isFresh(inode) && !inode.stat().hasExtendedAttributes()
-                ? List.of()
-                : inodes.ask(waiter, inode).getPosix().getAttributesList();
+        if (inodes.isFresh(inode) && !inode.stat().hasExtendedAttributes()) {
+            return List.of();
+        }
+        return replaced.call(
+                waiter,
+                inode,
+                Reference.EITHER,
+                () -> inodes.ask(waiter, inode).getPosix().getAttributesList(),
+                () -> replaced.extendedAttributes(inode));
     }
 
     @Override
@@ -208,7 +242,7 @@ public final class VolumeFiles implements MountedTree {
         Inode inode = call.getName().isEmpty() ? namespace.createUnnamed(caller, call) : namespace.create(caller, call);
         HandleTable.Handle handle = openFiles.open(caller, inode.id(), access);
         if (call.getName().isEmpty()) {
-            handle.inode.mayBeKept();
+            handle.inode.usage.mayBeKept();
         }
         Opened opened = new Opened(handle.number, inode.keepPages());
         return new Created(show(inode, false), opened);
@@ -236,36 +270,23 @@ public final class VolumeFiles implements MountedTree {
         namespace.exchange(caller, call);
     }
 
-    /** Fails with ESTALE if the name by which the kernel found the file may belong to another one by now, or if the kernel has an outdated size. */
+    /** {@link OpenChecks} says when it fails with ESTALE. */
     @Override
     public Opened open(Caller caller, long fileId, Access access) {
-        boolean mayBeRetry =
-                probes.isInherited(inodes.get(fileId)) && !inodes.get(fileId).hasName();
+        boolean mayBeInherited = openChecks.mayBeInherited(inodes.get(fileId));
         if (access.writable()) {
             mount.lease().open(caller);
         }
         HandleTable.Handle handle = openFiles.open(caller, fileId, access);
         Inode inode = handle.inode;
         try {
-            Predicate<String> isExpected = namespace.expectedKey(inode);
-            inode.awaitRemovals(caller);
-            MountedFile file = reads.askAtOpen(caller, handle);
-            boolean isRenamed = !file.getUnlinked()
-                    && !isExpected.test(file.getKey())
-                    && !inode.isNamed(file.getKey())
-                    && (file.getOtherNames() == 0 || !namespace.keepsCachedName(caller, inode));
-            boolean isRetry = mayBeRetry && probes.wasLookedUpAs(inode, file.getKey());
-            if (isRetry) {
-                inode.inheritKey(file.getKey());
-            } else if (isRenamed || !probes.kernelHasSize(inode)) {
-                probes.probe(inode);
-                throw new Errno(Errno.ESTALE);
-            }
+            openChecks.check(caller, handle, mayBeInherited);
         } catch (RuntimeException e) {
             release(handle.number);
             throw e;
         }
         probes.opened(inode);
+        inode.usage.opened(mount.clock().nanos());
         if (inode.differsFromShown()) {
             inode.expireInKernel(mount.expireAttributes());
         }
@@ -276,13 +297,19 @@ public final class VolumeFiles implements MountedTree {
     public void read(
             Caller caller, long handle, long offset, int length, boolean direct, Consumer<List<ByteBuffer>> reply) {
         HandleTable.Handle open = usable(handle);
-        reads.read(caller, open, offset, length, direct, parts -> {
+        Consumer<List<ByteBuffer>> noting = parts -> {
             long count = parts.stream().mapToLong(ByteBuffer::remaining).sum();
             if (count < length) {
                 open.inode.kernelSize.readEnded(offset + count);
             }
             reply.accept(parts);
-        });
+        };
+        replaced.run(
+                caller,
+                open.inode,
+                Reference.DESCRIPTOR,
+                () -> reads.read(caller, open, offset, length, direct, noting),
+                () -> reads.readCopy(caller, replaced.bytes(open.inode), offset, length, noting));
     }
 
     @Override
@@ -292,7 +319,9 @@ public final class VolumeFiles implements MountedTree {
 
     @Override
     public void spool(Caller caller, long handle, long offset, ByteBuffer data, boolean append, boolean ofMapping) {
-        writeBack.accept(caller, openFiles.get(handle), offset, data, append, !ofMapping);
+        HandleTable.Handle open = openFiles.get(handle);
+        writeBack.accept(caller, open, offset, data, append, !ofMapping);
+        inodes.dropCopy(open.inode.id());
     }
 
     @Override
@@ -377,7 +406,9 @@ public final class VolumeFiles implements MountedTree {
 
     @Override
     public void setLock(Caller caller, long handle, RangeLock lock, boolean waits) {
-        locks.set(caller, openFiles.get(handle), lock, waits);
+        HandleTable.Handle open = openFiles.get(handle);
+        locks.set(caller, open, lock, waits);
+        open.inode.usage.locked();
     }
 
     /** Fails with EIO if the handle has lost its lease. */

@@ -334,7 +334,7 @@ final class WriteBack {
         inodes.expire(file.inode.id());
         inodes.unpin(file.inode);
         notifyAll();
-        if (file.inode.isOpen() || !file.inode.wasRemovedHere()) {
+        if (!file.inode.usage.isAbandoned()) {
             totalLostBytes += lostBytes;
             mount.warnings()
                     .accept(lostBytes + " bytes for inode " + file.inode.id() + " were not stored: "

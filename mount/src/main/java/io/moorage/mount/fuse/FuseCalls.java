@@ -195,7 +195,7 @@ final class FuseCalls {
                 LinkCall.newBuilder()
                         .setFileId(replies.fileId(request.longAt(0)))
                         .setDirectoryId(directory)
-                        .setName(request.nameAt(8))));
+                        .setName(newName(request.nameAt(8)))));
     }
 
     /** fuse_lseek_in. The kernel answers the other values of whence itself. */
@@ -231,10 +231,18 @@ final class FuseCalls {
         }
         return CreateCall.newBuilder()
                 .setDirectoryId(replies.fileId(request.node()))
-                .setName(request.nameAt(nameOffset))
+                .setName(newName(request.nameAt(nameOffset)))
                 .setMode(mode)
                 .setUid(request.uid())
                 .setGid(request.gid());
+    }
+
+    /** S3 shows the file U+0001 as the content of its directory, so no client could read it under that name. */
+    private static String newName(String name) {
+        if (name.equals("\u0001")) {
+            throw new Errno(Errno.EINVAL);
+        }
+        return name;
     }
 
     /** fuse_create_in */
@@ -303,7 +311,7 @@ final class FuseCalls {
                                 .setFromDirectoryId(directory)
                                 .setFromName(from)
                                 .setToDirectoryId(toDirectory)
-                                .setToName(to)
+                                .setToName(newName(to))
                                 .setNoReplace(flags != 0));
             case RENAME_EXCHANGE ->
                 files.exchange(

@@ -1,5 +1,7 @@
 package io.moorage.mount.state;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -19,7 +21,17 @@ import org.jspecify.annotations.NullMarked;
 public final class KeyTable implements Closeable {
     private static final int BUCKETS = 1 << 20;
 
+    private static final int MAX_UNSTORED_BYTES = 4 << 20;
+    private static final int BYTES_PER_KEY = 150;
+
     private final RandomAccessFile file;
+
+    /** The latest keys for which the disk had no room. If one is evicted, the kernel gets ESTALE and looks its path up again. */
+    private final Cache<Long, String> unstored = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumWeight(MAX_UNSTORED_BYTES)
+            .weigher((Long id, String key) -> BYTES_PER_KEY + 2 * key.length())
+            .build();
 
     public KeyTable(Path path) throws IOException {
         file = new RandomAccessFile(path.toFile(), "rw");
@@ -27,6 +39,11 @@ public final class KeyTable implements Closeable {
     }
 
     public synchronized Optional<String> get(long id) throws IOException {
+        String key = unstored.getIfPresent(id);
+        return key != null ? Optional.of(key) : findStored(id);
+    }
+
+    private Optional<String> findStored(long id) throws IOException {
         for (long position = read(bucket(id), Long.BYTES).getLong(); position != 0; ) {
             ByteBuffer head = read(position, 20);
             if (head.getLong(8) == id) {
@@ -40,9 +57,16 @@ public final class KeyTable implements Closeable {
     }
 
     public synchronized void put(long id, String key) throws IOException {
-        if (get(id).isPresent()) {
-            return;
+        if (findStored(id).isEmpty()) {
+            try {
+                store(id, key);
+            } catch (IOException e) {
+                unstored.put(id, key);
+            }
         }
+    }
+
+    private void store(long id, String key) throws IOException {
         byte[] text = key.getBytes(StandardCharsets.UTF_8);
         long next = read(bucket(id), Long.BYTES).getLong();
         long position = file.length();

@@ -32,13 +32,13 @@ public final class MountCounters {
         NAMED_AT
     }
 
-    /** Where the values end. An int for each bit of {@link Value#RETRIED_FILES} follows. */
-    private static final int VALUES_BYTES = 256;
+    /** A long for each bit of {@link Value#RETRIED_FILES} begins here. The values have 256 bytes, and a former release has used the next 256. */
+    private static final int RETRIED_KEYS_OFFSET = 512;
 
     private final ByteBuffer bytes;
 
     public MountCounters(Path directory) throws IOException {
-        bytes = SlotFile.map(directory.resolve("counters"), VALUES_BYTES + Long.SIZE * Integer.BYTES);
+        bytes = SlotFile.map(directory.resolve("counters"), RETRIED_KEYS_OFFSET + Long.SIZE * Long.BYTES);
         if (get(Value.FORMAT) > FORMAT) {
             throw new IOException("a newer release has written " + directory + "; run that release, or mount again");
         }
@@ -55,13 +55,13 @@ public final class MountCounters {
         bytes.putLong(value.ordinal() * Long.BYTES, number);
     }
 
-    /** Returns the hash of the key by which the file of a bit of {@link Value#RETRIED_FILES} was looked up; 0 if it is not known. */
-    public synchronized int retriedKey(int bit) {
-        return bytes.getInt(VALUES_BYTES + bit * Integer.BYTES);
+    /** Returns the digest of the key by which the file of a bit of {@link Value#RETRIED_FILES} was looked up; 0 if it is not known. */
+    public synchronized long retriedKey(int bit) {
+        return bytes.getLong(RETRIED_KEYS_OFFSET + bit * Long.BYTES);
     }
 
-    public synchronized void setRetriedKey(int bit, int hash) {
-        bytes.putInt(VALUES_BYTES + bit * Integer.BYTES, hash);
+    public synchronized void setRetriedKey(int bit, long digest) {
+        bytes.putLong(RETRIED_KEYS_OFFSET + bit * Long.BYTES, digest);
     }
 
     /** Returns 1, 2, 3 and so on, across all daemons of the mount. */

@@ -19,7 +19,7 @@ class InodeTest {
     @BeforeEach
     void open() {
         observe(1);
-        inode.countOpens(1);
+        inode.usage.countOpens(1);
         inode.keepPages();
     }
 

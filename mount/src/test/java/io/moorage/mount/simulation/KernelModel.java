@@ -294,6 +294,25 @@ final class KernelModel extends FuseQueue {
         });
     }
 
+    /** vfs_statx and fuse_getattr. Returns the size. */
+    long stat(String path) {
+        return retrying(again -> {
+            Node node = lookup(directoryOf(path, again), nameOf(path), again);
+            checkPermissions(node);
+            return node.size;
+        });
+    }
+
+    /** do_fchmodat and fuse_setattr */
+    void chmod(String path, int mode) {
+        retrying(again -> {
+            Node node = lookup(directoryOf(path, again), nameOf(path), again);
+            ByteBuffer out = call(4, node.id, struct(88).putInt(1).putInt(68, mode));
+            take(node, out, 16, 0);
+            return out;
+        });
+    }
+
     /** fuse_get_link, with cached links */
     String readLink(String path) {
         return retrying(again -> {

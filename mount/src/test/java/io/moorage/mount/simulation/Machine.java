@@ -70,6 +70,9 @@ final class Machine implements MountClock, Executor, Transport {
     /** Counts the leases that the machine has been too slow for. */
     int lostLeases;
 
+    /** Counts the daemons that have taken over from a killed one. */
+    int restarts;
+
     private final MountSimulation world;
     private final Random random;
     private final int number;
@@ -153,6 +156,7 @@ final class Machine implements MountClock, Executor, Transport {
     }
 
     void restart() {
+        restarts++;
         world.note(this + " restarts");
         withoutCrash(this::startDaemon);
     }

@@ -32,6 +32,7 @@ class MountSimulationTest {
             "Counter", WritingWorkloads.Counter::new,
             "LockFile", NamingWorkloads.LockFile::new,
             "ReplacedFile", NamingWorkloads.ReplacedFile::new,
+            "ContendedFile", NamingWorkloads.ContendedFile::new,
             "ReplacedLink", NamingWorkloads.ReplacedLink::new,
             "SwappedNames", NamingWorkloads.SwappedNames::new,
             "RenamedFiles", NamingWorkloads.RenamedFiles::new));
@@ -51,6 +52,11 @@ class MountSimulationTest {
     @Property(seed = "1")
     void anExclusiveMountKeepsItsPromises(@ForAll @LongRange(min = 1, max = 10) long seed) throws IOException {
         run(seed, StoreFormat.NEWEST, List.of(ExclusiveWorkload::new));
+    }
+
+    @Property(seed = "1")
+    void aReplacedFileNeverFails(@ForAll @LongRange(min = 1, max = 2) long seed) throws IOException {
+        run(seed, StoreFormat.NEWEST, List.of(NamingWorkloads.ContendedFile::new));
     }
 
     @Test
@@ -77,6 +83,7 @@ class MountSimulationTest {
     @CsvSource({
         "SizeProbes,      kernelHasSize, true,  Log,      what sendfile shows after an open",
         "SizeProbes,      wasLookedUpAs, true,  SwappedNames, the file that has the name",
+        "ReplacedFiles,   isReplaced,    false, ContendedFile, gets ESTALE without a reason",
         "FileChanges,     mayBeRollback, false, Ranges,   the synced range",
         "FileLocks$Owner, uses,          true,  Counter,  the cluster has the lock that a program holds",
         "MountContext,    isReadOnly,    true,  LockFile, success of O_EXCL for a name that is gone",

@@ -10,11 +10,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.moorage.mount.linux.Errno;
 import io.moorage.protocol.PosixMetadata;
+import io.moorage.protocol.v1.MountRequest;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -142,6 +144,71 @@ final class NamingWorkloads {
                 @Override
                 void closed() {
                     seen.clear();
+                }
+            };
+        }
+    }
+
+    /** A small file that is replaced can always be opened, read, examined and changed, even if that happens after each call of a mount. */
+    static final class ContendedFile extends Workload {
+        private static final String PATH = "settings/current";
+
+        private long version;
+
+        ContendedFile(MountSimulation world) {
+            super(world);
+            writeByKey();
+        }
+
+        @Override
+        void writeByKey() {
+            world.note("the settings are replaced");
+            boolean renames = random.nextBoolean();
+            cluster.put(renames ? "settings/next" : PATH, bytesOf(++version, version));
+            if (renames) {
+                cluster.rename("settings/next", PATH);
+            }
+        }
+
+        @Override
+        Program newProgram(Machine machine, int slot) {
+            return new Program(machine) {
+                @Override
+                void step() {
+                    int restarts = machine.restarts;
+                    long start = world.advance(0);
+                    int odds = 1 + random.nextInt(3);
+                    Consumer<MountRequest> before = machine.onAnswer;
+                    machine.onAnswer = request -> {
+                        if (random.nextInt(odds) == 0) {
+                            writeByKey();
+                        }
+                    };
+                    try {
+                        switch (random.nextInt(4)) {
+                            case 0 -> assertThat(machine.kernel.stat(PATH)).isEqualTo(2 * Long.BYTES);
+                            case 1 -> machine.kernel.chmod(PATH, 0644);
+                            default -> read();
+                        }
+                    } catch (Errno e) {
+                        // The next daemon does not know what the former one has looked up. An idle reader loses its
+                        // bytes.
+                        boolean isIdle = file != null && world.advance(0) - start > TimeUnit.SECONDS.toNanos(2);
+                        if (e.number() != Errno.ESTALE || (machine.restarts == restarts && !isIdle)) {
+                            throw e;
+                        }
+                    } finally {
+                        machine.onAnswer = before;
+                    }
+                    close();
+                }
+
+                private void read() {
+                    long versionAtOpen = version;
+                    open(PATH, O_RDONLY);
+                    List<Long> numbers = numbersIn(file.read(0, 100));
+                    assertThat(numbers).as("the replaced file").containsExactly(numbers.get(0), numbers.get(0));
+                    assertThat(numbers.get(0)).as("its version").isGreaterThanOrEqualTo(versionAtOpen);
                 }
             };
         }

@@ -13,6 +13,7 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.ExtentLists;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Entry;
@@ -21,6 +22,7 @@ import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.FileRef;
 import io.moorage.protocol.v1.Lease;
 import io.moorage.protocol.v1.ListCall;
+import io.moorage.protocol.v1.LookupCall;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountInfo;
 import io.moorage.protocol.v1.MountRequest;
@@ -44,6 +46,8 @@ import org.jspecify.annotations.Nullable;
 final class MountReads {
 
     private static final int MAX_PAGE = 1000;
+
+    private static final int MAX_LOOKUP_BYTES = 1 << 20;
 
     /** Bounds a page in a directory that has many misfits. */
     private static final int MAX_PASSED_KEYS = 10_000;
@@ -112,10 +116,7 @@ final class MountReads {
         MountValidator.checkRoot(call.getRoot());
         switch (call.getCallCase()) {
             case DESCRIBE -> describe(call.getRoot(), response.getInfoBuilder());
-            case LOOKUP ->
-                response.setFile(files.describe(files.requireChild(
-                        directory(call.getLookup().getDirectory()),
-                        call.getLookup().getName())));
+            case LOOKUP -> lookUp(call.getLookup(), response);
             case STAT ->
                 response.setFile(files.describe(files.byRef(call.getStat().getFile())));
             case LIST -> list(directory(call.getList().getDirectory()), call.getList(), response);
@@ -129,6 +130,22 @@ final class MountReads {
             case SEEK -> seek(call.getSeek(), response);
             case TEST_LOCK -> testLock(call, response);
             default -> throw Refusal.invalid("the call is no read that this node knows; upgrade it");
+        }
+    }
+
+    private void lookUp(LookupCall lookup, MountResponse.Builder response) {
+        Found found = files.requireChild(directory(lookup.getDirectory()), lookup.getName());
+        MountedFile file = response.setFile(files.describe(found)).getFile();
+        long maxBytes = Math.min(Integer.toUnsignedLong(lookup.getMaxBytes()), MAX_LOOKUP_BYTES);
+        if (FileModes.type(file.getPosix()) == FileModes.REGULAR
+                && !file.getUnreadable()
+                && file.getSize() > 0
+                && file.getSize() <= maxBytes) {
+            read(
+                    found.entry(),
+                    ReadCall.newBuilder().setLength((int) file.getSize()).build(),
+                    MAX_LOOKUP_BYTES);
+            response.setLength(answer.getEntry().getSize());
         }
     }
 

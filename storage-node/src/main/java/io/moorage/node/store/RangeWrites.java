@@ -412,7 +412,7 @@ final class RangeWrites {
                 throw Refusal.of(
                         ErrorCode.ERROR_CODE_CONFLICT,
                         "the file would have " + count + " extents, and at most " + StoreLimits.MAX_EXTENTS
-                                + " are allowed; try again when it has been compacted");
+                                + " are allowed; " + StoreLimits.AWAITS_COMPACTION);
             }
             return () -> content.hasStored() ? arrangement.apply(addUploaded()) : storeInline(planned);
         }

@@ -1,0 +1,96 @@
+package io.moorage.mount.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.moorage.mount.files.MountedTree.Shown;
+import io.moorage.mount.remote.MountClock;
+import io.moorage.mount.remote.Waiter;
+import io.moorage.protocol.v1.MountResponse;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@NullMarked
+class ListingsTest {
+    private static final long HANDLE = 2;
+    private static final Waiter WAITER = () -> false;
+    private static final List<String> NAMES =
+            IntStream.range(0, 25).mapToObj(i -> "file-" + i).toList();
+
+    private final List<String> confirmedKeys = new ArrayList<>();
+    private final List<String> seen = new ArrayList<>();
+    private final List<Long> offsets = new ArrayList<>(List.of(Listings.FIRST_OFFSET));
+
+    private final Listings.Source source = new Listings.Source() {
+        @Override
+        public MountResponse page(Waiter waiter, long directory, String after) {
+            int first = NAMES.indexOf(after) + 1;
+            int end = Math.min(NAMES.size(), first + 10);
+            MountResponse.Builder page = MountResponse.newBuilder();
+            NAMES.subList(first, end)
+                    .forEach(name -> page.addFilesBuilder().setName(name).setKey("d/" + name));
+            return page.setNext(end == NAMES.size() ? "" : NAMES.get(end - 1)).build();
+        }
+
+        @Override
+        public @Nullable Shown confirm(long directory, String name, Stat listed, String key, long askedAt) {
+            confirmedKeys.add(key);
+            return null;
+        }
+    };
+
+    /** Reads up to four names from the last offset. Returns false at the end. */
+    private boolean readSome(Listings listings) throws IOException {
+        int before = seen.size();
+        listings.read(WAITER, 1, HANDLE, offsets.get(offsets.size() - 1), new Listings.Sink() {
+            @Override
+            public boolean hasRoomFor(byte[] name) {
+                return seen.size() < before + 4;
+            }
+
+            @Override
+            public void add(byte[] name, Stat listed, @Nullable Shown present, long nextOffset) {
+                seen.add(new String(name, StandardCharsets.UTF_8));
+                offsets.add(nextOffset);
+            }
+        });
+        return seen.size() > before;
+    }
+
+    private void readAll(Listings listings) throws IOException {
+        while (readSome(listings)) {
+            assertThat(seen).hasSizeLessThanOrEqualTo(NAMES.size());
+        }
+        assertThat(seen).isEqualTo(NAMES);
+    }
+
+    @Test
+    void confirmsEachNameWithItsKey(@TempDir Path directory) throws IOException {
+        readAll(new Listings(MountClock.SYSTEM, directory, source));
+        assertThat(confirmedKeys)
+                .isEqualTo(NAMES.stream().map(name -> "d/" + name).toList());
+    }
+
+    @Test
+    void continuesUnderTheNextDaemon(@TempDir Path directory) throws IOException {
+        readSome(new Listings(MountClock.SYSTEM, directory, source));
+        readAll(new Listings(MountClock.SYSTEM, directory, source));
+    }
+
+    @Test
+    void listsWithoutAFileButCannotGoBack(@TempDir Path directory) throws IOException {
+        Listings listings = new Listings(MountClock.SYSTEM, directory.resolve("missing"), source);
+        readAll(listings);
+
+        offsets.add(offsets.get(1));
+        assertThatThrownBy(() -> readSome(listings)).hasMessageContaining("rewind");
+    }
+}
